@@ -28,7 +28,7 @@ public abstract sealed class StoreException extends IOException {
         }
     }
 
-    /** No space left: refused, nothing acknowledged is lost, works again after space is freed. */
+    /** No space left, or no file to open: refused, nothing acknowledged is lost, works again when there is. */
     public static final class Full extends StoreException {
         /** With a message that says what is kept free. */
         public Full(String message) {

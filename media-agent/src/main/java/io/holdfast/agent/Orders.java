@@ -139,6 +139,7 @@ final class Orders {
                         chunking,
                         sources(input),
                         rules,
+                        what.getMountedList(),
                         cacheFolder,
                         options.workers());
         String storageId = Tickets.read(order.getTicket()).getStorage();
@@ -214,6 +215,9 @@ final class Orders {
                         .setFilesUnchanged(result.unchanged())
                         .setLeftOut(result.leftOut())
                         .addAllSourceFiles(result.sourceFiles())
+                        .addAllMounted(result.mounted())
+                        .addAllUnmounted(result.unmounted())
+                        .addAllHalfRestored(result.halfRestored())
                         .setWarnings(result.warnings());
         if (result.warnings() > 0) {
             outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS)

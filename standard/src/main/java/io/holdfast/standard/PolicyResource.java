@@ -18,6 +18,7 @@ import java.util.UUID;
  * <tr><td>{@code drMayExpireFirst}</td><td>{@code true} or {@code false}</td><td>absent: {@code false}</td></tr>
  * <tr><td>{@code lock}</td><td>a duration such as {@code P30D}</td><td>absent: none</td></tr>
  * <tr><td>{@code rpo}</td><td>a time such as {@code 3h}</td><td>absent: none</td></tr>
+ * <tr><td>{@code rto}</td><td>the same</td><td>absent: none</td></tr>
  * <tr><td>{@code greenAt}</td><td>{@code local}, {@code dr-log} or {@code dr-data}</td><td>required</td></tr>
  * </table>
  *
@@ -33,6 +34,7 @@ import java.util.UUID;
  * @param lock how long nobody can end a piece, an operator neither: each store counts it by its own clock from the
  *     piece's commit. Zero: not at all. It can be made longer, never shorter
  * @param rpo no more may be lost than what changed in so long: clients are backed up as often as that needs
+ * @param rto a client must be restored within that time; restores measure whether it is
  */
 public record PolicyResource(
         String name,
@@ -41,7 +43,8 @@ public record PolicyResource(
         boolean drMayExpireFirst,
         GreenAt greenAt,
         Duration lock,
-        Optional<Duration> rpo) {
+        Optional<Duration> rpo,
+        Optional<Duration> rto) {
     /** Key of the retention at local. */
     public static final String RETENTION = "retention";
 
@@ -57,10 +60,14 @@ public record PolicyResource(
     /** Key of the RPO. */
     public static final String RPO = "rpo";
 
+    /** Key of the RTO. */
+    public static final String RTO = "rto";
+
     /** A backup a minute is more than a client can bear; a year is none. */
     private static final Duration LEAST_RPO = Duration.ofMinutes(5);
 
-    private static final Duration MOST_RPO = Duration.ofDays(366);
+    private static final Duration LEAST_RTO = Duration.ofMinutes(1);
+    private static final Duration MOST = Duration.ofDays(366);
 
     /** Ten years: a slip of the pen must not fill the disks for a century. */
     public static final Duration MAX_LOCK = Duration.ofDays(3660);
@@ -99,13 +106,8 @@ public record PolicyResource(
     /** Checks every field. */
     public PolicyResource {
         ResourceInfo.require("policy name", name);
-        if (rpo.filter(t -> t.compareTo(LEAST_RPO) < 0 || t.compareTo(MOST_RPO) > 0).isPresent()) {
-            throw new FormatException(
-                    "policy '" + name + "', info '" + RPO + "'",
-                    TimeSpan.of(rpo.get()),
-                    0,
-                    "5m to 366d");
-        }
+        rpo.ifPresent(time -> requireTime(name, RPO, time, LEAST_RPO));
+        rto.ifPresent(time -> requireTime(name, RTO, time, LEAST_RTO));
         if (!drMayExpireFirst
                 && retentionDr.filter(dr -> dr.isSurelyShorterThan(retention)).isPresent()) {
             throw new FormatException(
@@ -120,7 +122,17 @@ public record PolicyResource(
         }
     }
 
-    /** Without an RPO. */
+    private static void requireTime(String name, String key, Duration time, Duration least) {
+        if (time.compareTo(least) < 0 || time.compareTo(MOST) > 0) {
+            throw new FormatException(
+                    "policy '" + name + "', info '" + key + "'",
+                    TimeSpan.of(time),
+                    0,
+                    TimeSpan.of(least) + " to " + TimeSpan.of(MOST));
+        }
+    }
+
+    /** Without an RPO and an RTO. */
     public PolicyResource(
             String name,
             Retention retention,
@@ -128,7 +140,15 @@ public record PolicyResource(
             boolean drMayExpireFirst,
             GreenAt greenAt,
             Duration lock) {
-        this(name, retention, retentionDr, drMayExpireFirst, greenAt, lock, Optional.empty());
+        this(
+                name,
+                retention,
+                retentionDr,
+                drMayExpireFirst,
+                greenAt,
+                lock,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** Without a lock, too. */
@@ -190,7 +210,8 @@ public record PolicyResource(
                 info.optional(LOCK)
                         .map(text -> info.parse(LOCK, text, t -> lock(Map.of(LOCK, t))))
                         .orElse(Duration.ZERO),
-                info.optional(RPO).map(text -> info.parse(RPO, text, TimeSpan::parse)));
+                info.optional(RPO).map(text -> info.parse(RPO, text, TimeSpan::parse)),
+                info.optional(RTO).map(text -> info.parse(RTO, text, TimeSpan::parse)));
     }
 
     /** The resource of this view. */
@@ -203,6 +224,7 @@ public record PolicyResource(
             info.put(LOCK, Retention.of(lock).toString());
         }
         rpo.ifPresent(time -> info.put(RPO, TimeSpan.of(time)));
+        rto.ifPresent(time -> info.put(RTO, TimeSpan.of(time)));
         if (drMayExpireFirst) {
             info.put(DR_MAY_EXPIRE_FIRST, "true");
         }

@@ -72,7 +72,7 @@ class ResourceFieldsTest {
     void aFieldThatNothingReadsIsRefusedByName() {
         for (Resource resource : ALL) {
             Map<String, String> info = new TreeMap<>(resource.info());
-            info.put("rto", "1h");
+            info.put("colour", "red");
             Resource misspelt =
                     new Resource(
                             ID,
@@ -85,7 +85,7 @@ class ResourceFieldsTest {
                             Map.of());
             assertThatThrownBy(() -> ResourceFields.requireKnown(misspelt))
                     .isInstanceOf(FormatException.class)
-                    .hasMessageContaining("'rto'")
+                    .hasMessageContaining("'colour'")
                     .hasMessageContaining(resource.name());
         }
     }

@@ -2,6 +2,7 @@ package io.holdfast.chaos.bench;
 
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.OperatorContext;
@@ -18,12 +19,12 @@ final class Writer implements AutoCloseable {
     private static final long PAUSE_MILLIS = 10;
 
     private final HttpClient pool;
-    private final Map<String, RestClient> nodes = new LinkedHashMap<>();
+    private final Map<String, NodeApi> nodes = new LinkedHashMap<>();
 
     Writer(OperatorContext context) throws IOException {
         TlsMaterial tls = TlsMaterial.load(context.identity());
         this.pool = RestClient.pool(tls);
-        context.nodes().forEach(n -> nodes.put(n.id(), RestClient.of(pool, tls, n.rest())));
+        context.nodes().forEach(n -> nodes.put(n.id(), RestClient.of(pool, tls, n.rest()).api()));
     }
 
     /** One write, at one node. @throws ApiException when it was not accepted */

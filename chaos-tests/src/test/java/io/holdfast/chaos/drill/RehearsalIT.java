@@ -198,6 +198,7 @@ class RehearsalIT {
         TlsMaterial tls = TlsMaterial.load(operator.identity());
         try (HttpClient pool = RestClient.pool(tls)) {
             return RestClient.of(pool, tls, operator.nodes(Site.LOCAL).getFirst().rest())
+                    .api()
                     .resources(null);
         }
     }

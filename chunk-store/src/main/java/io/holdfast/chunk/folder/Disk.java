@@ -41,8 +41,17 @@ interface Disk {
     /** Bytes of a file, from {@code from} up to {@code to}. */
     record Stretch(long from, long to) {}
 
-    /** Makes the names in a folder durable. */
+    /** Makes the names in a folder durable. @throws NotOpened when that was not even tried */
     void syncFolder(Path folder) throws IOException;
+
+    /** A folder could not be opened: what was to be done with it can be tried again. */
+    final class NotOpened extends IOException {
+        private static final long serialVersionUID = 1;
+
+        NotOpened(IOException cause) {
+            super(cause.getMessage(), cause);
+        }
+    }
 
     /** A file that grows at its end. */
     interface Appender extends Closeable {
@@ -130,13 +139,22 @@ interface Disk {
                     syncFolder(java.util.Objects.requireNonNull(file.getParent()));
                 }
 
+                private static FileChannel open(Path folder) throws IOException {
+                    try {
+                        return FileChannel.open(folder, StandardOpenOption.READ);
+                    } catch (ClosedByInterruptException e) {
+                        throw e;
+                    } catch (IOException e) {
+                        throw new NotOpened(e);
+                    }
+                }
+
                 @Override
                 public void syncFolder(Path folder) throws IOException {
                     boolean interrupted = false;
                     try {
                         while (true) {
-                            try (FileChannel names =
-                                    FileChannel.open(folder, StandardOpenOption.READ)) {
+                            try (FileChannel names = open(folder)) {
                                 names.force(true);
                                 return;
                             } catch (ClosedByInterruptException e) {

@@ -414,7 +414,9 @@ public final class FolderChunkStore implements CollectedStore {
             } catch (IOException left) {
                 e.addSuppressed(left); // opening again removes it
             }
-            throw refused("begin pack " + path, e);
+            throw Disk.isFull(e)
+                    ? refused("begin pack " + path, e)
+                    : notNow("begin pack " + path, e);
         }
         if (current != null) {
             rolled.add(current);
@@ -441,6 +443,17 @@ public final class FolderChunkStore implements CollectedStore {
             }
             throw refused("append chunk " + id + " (" + length + " bytes) to " + pack.path, e);
         }
+    }
+
+    /** Nothing has changed by it, so the next one may try again: too many files were open, for example. */
+    private static StoreException notNow(String what, IOException e) {
+        return new StoreException.Full(
+                "Could not "
+                        + what
+                        + ": "
+                        + e.getMessage()
+                        + ". Nothing acknowledged is lost; send again",
+                e);
     }
 
     /** Full leaves the store at work; anything else stops it. */
@@ -514,6 +527,9 @@ public final class FolderChunkStore implements CollectedStore {
             syncing = false;
             synced.signalAll();
         }
+        if (problem instanceof Disk.NotOpened) {
+            throw notNow("fsync packs in " + packs, problem);
+        }
         if (problem != null) {
             throw fail("fsync packs in " + packs, problem);
         }
@@ -549,6 +565,16 @@ public final class FolderChunkStore implements CollectedStore {
         disk.replace(
                 packs.resolve(PackFormat.indexName(pack.sequence)),
                 PackIndexFile.write(incarnation, pack.sequence, pack.end, pack.entries));
+    }
+
+    /** Why it takes no more frames until it is opened again; empty while it does. */
+    public Optional<String> failure() {
+        lock.lock();
+        try {
+            return Optional.ofNullable(failure).map(e -> String.valueOf(e.getMessage()));
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** Stops all writing, and cuts off what the failed file may pretend to hold. Lock held. */

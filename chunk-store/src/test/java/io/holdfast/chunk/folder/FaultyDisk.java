@@ -24,6 +24,9 @@ final class FaultyDisk implements Disk {
     /** After so many replaced files, replacing fails. */
     int replacements = Integer.MAX_VALUE;
 
+    /** The process has too many files open. */
+    boolean noFiles;
+
     /** Writes and cuts fail, too. */
     boolean dead;
 
@@ -38,6 +41,9 @@ final class FaultyDisk implements Disk {
     public synchronized Appender append(Path file, long length) throws IOException {
         if (dead) {
             throw new IOException("Input/output error");
+        }
+        if (noFiles) {
+            throw new IOException(file + " (Too many open files)");
         }
         if (Files.exists(file)) {
             durableNames.add(file);
@@ -66,6 +72,9 @@ final class FaultyDisk implements Disk {
 
     @Override
     public synchronized void syncFolder(Path folder) throws IOException {
+        if (noFiles) {
+            throw new NotOpened(new IOException(folder + ": Too many open files"));
+        }
         syncedBytes.keySet().stream()
                 .filter(file -> folder.equals(file.getParent()))
                 .forEach(durableNames::add);

@@ -88,6 +88,37 @@ class FolderFaultTest {
         }
     }
 
+    /** As when somebody floods the process with connections. */
+    @Test
+    void tooManyOpenFilesRefuseAndStopNothing() throws Exception {
+        FaultyDisk disk = new FaultyDisk();
+        List<byte[]> kept = new ArrayList<>();
+        int refused = 0;
+        try (FolderChunkStore store = FolderChunkStore.open(temporary, SMALL, disk)) {
+            for (int n = 0; n < 200; n++) {
+                disk.noFiles = n % 20 > 9;
+                byte[] frame = frame(n);
+                try {
+                    append(store, frame);
+                    kept.add(frame);
+                    store.sync();
+                } catch (StoreException.Full e) {
+                    assertThat(e).hasMessageContaining("Too many open files");
+                    refused++;
+                }
+            }
+            assertThat(refused).isPositive();
+            assertThat(store.failure()).isEmpty();
+            disk.noFiles = false;
+            store.sync();
+        }
+        try (FolderChunkStore store = FolderChunkStore.open(temporary, SMALL, disk)) {
+            for (byte[] frame : kept) {
+                assertThat(store.read(Samples.id(frame))).isEqualTo(frame);
+            }
+        }
+    }
+
     @Test
     void aRealFullFileSystemIsRefusedAndWorksAgainAfterSpaceIsFreed() throws Exception {
         Path mount = Files.createDirectory(temporary.resolve("mount"));

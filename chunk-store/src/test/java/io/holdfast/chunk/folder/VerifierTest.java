@@ -104,6 +104,12 @@ class VerifierTest {
         assertThat(healed.pieces()).isEmpty();
         assertThat(here.read(Frame.id(second.get(50)))).isEqualTo(second.get(50));
         assertThat(verify(List.of(), false).found()).isZero();
+
+        verifier.close();
+        here.close();
+        here = FolderChunkStore.open(folder, new FolderChunkStore.Options(4096));
+        verifier = new Verifier(here, mender(), () -> Set.of(one, two));
+        assertThat(verify(List.of(), false).found()).as("after a restart").isZero();
     }
 
     @Test

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** Who may speak in this cluster, and until when: the part of {@link NodeApi} about it. */
 public interface CertificateApi {
     /** The certificates of nodes, issuers and operators, and of the agents that nodes have seen. */
+    @Route("GET /certificates")
     List<CertificateView> certificates();
 
     /**
@@ -15,6 +16,7 @@ public interface CertificateApi {
      *
      * @return PEM: its certificate, then its issuers'
      */
+    @Route("POST /certificates/agents")
     String certifyAgent(AgentToCertify agent);
 
     /**
@@ -23,9 +25,11 @@ public interface CertificateApi {
      *
      * @return who has renewed one
      */
+    @Route("POST /certificates/renewals")
     List<String> renewCertificates(Renewals renewals);
 
     /** Revokes certificates, at both sites and for ever. No ack policy stands in its way. */
+    @Route("POST /revocations")
     Saved<ResourceView> revoke(Revoke request);
 
     /**

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param nextBackup when its schedule starts the next one; absent: none will be started
  * @param idle why its schedule starts none while this site is active; absent when it does
  * @param rpo how it stands to the RPO of its policy; absent without one
+ * @param rto how it stands to the RTO of its policy; absent without one
  */
 public record ClientView(
         UUID id,
@@ -19,7 +20,8 @@ public record ClientView(
         @Nullable Moment lastBackup,
         @Nullable Moment nextBackup,
         @Nullable String idle,
-        @Nullable Rpo rpo) {
+        @Nullable Rpo rpo,
+        @Nullable Rto rto) {
     /**
      * No more may be lost than what changed within the target.
      *
@@ -31,4 +33,18 @@ public record ClientView(
      */
     public record Rpo(
             String target, double seconds, boolean held, double takes, @Nullable String problem) {}
+
+    /**
+     * It must be restored within the target.
+     *
+     * @param target as people write it: {@code 1h}
+     * @param seconds that a restore of the newest good backup would take, as a restore has measured it; absent: none has
+     * @param measured when that one began
+     * @param held whether it takes no longer than the target; absent where nothing was measured
+     */
+    public record Rto(
+            String target,
+            @Nullable Double seconds,
+            @Nullable Moment measured,
+            @Nullable Boolean held) {}
 }

@@ -9,6 +9,7 @@ import java.util.List;
  * @param ending data that its policy would no longer keep a week from now, and keeps today
  * @param stopped names of clients that would no longer be backed up by schedule
  * @param unreachable endpoints in use that could no longer be dialled while DR is active
+ * @param dropped folders that would be in no backup any more, each with its client, as in {@code /srv of client db1}
  * @param locked policies that would lock what is made under them: nobody can take that back
  */
 public record ForecastView(
@@ -16,13 +17,19 @@ public record ForecastView(
         List<Ending> ending,
         List<String> stopped,
         List<String> unreachable,
+        List<String> dropped,
         List<String> locked) {
+    /** Changes that cost nothing. */
+    public static final ForecastView NOTHING =
+            new ForecastView(List.of(), List.of(), List.of(), List.of(), List.of(), List.of());
+
     /** Copies the lists. */
     public ForecastView {
         refused = List.copyOf(refused);
         ending = List.copyOf(ending);
         stopped = List.copyOf(stopped);
         unreachable = List.copyOf(unreachable);
+        dropped = List.copyOf(dropped);
         locked = List.copyOf(locked);
     }
 

@@ -11,9 +11,11 @@ public interface ResourceApi {
      *
      * @param type a type's word, or null for all
      */
+    @Route("GET /resources?type")
     List<ResourceView> resources(@Nullable String type);
 
     /** When each client was backed up last, and will be next; sorted by name. */
+    @Route("GET /resources/clients")
     List<ClientView> clients();
 
     /**
@@ -22,12 +24,15 @@ public interface ResourceApi {
      * @param resource its {@code version} is the one it replaces, or -1 for whichever
      * @return as stored, with its new version
      */
+    @Route("PUT /resources/{id}")
     Saved<ResourceView> putResource(ResourceView resource);
 
     /** Deletes a resource. Refused while others name it. Returns its id. */
+    @Route("DELETE /resources/{id}")
     Saved<UUID> deleteResource(UUID id);
 
     /** What some changes would do, by the very rules that they would be carried out by. Changes nothing. */
+    @Route(value = "POST /resources/forecast", patience = Route.Patience.LONG)
     ForecastView forecast(Requests.Changes changes);
 
     /**
@@ -36,5 +41,6 @@ public interface ResourceApi {
      *
      * @return what was written, as stored
      */
+    @Route(value = "POST /resources/changes", patience = Route.Patience.LONG)
     Saved<List<ResourceView>> change(Requests.Changes changes);
 }

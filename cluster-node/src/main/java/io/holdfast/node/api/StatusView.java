@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param level PROTECTED when everything acknowledged is at both sites, data too; absent where the node that
  *     answers cannot know, because it does not lead
  * @param rpoAtRisk when UNPROTECTED: what is at the active site only
- * @param rpoSeconds age of the oldest acknowledged change that is not yet protected; 0 when all are
+ * @param rpoSeconds age of the oldest acknowledged change that is not yet protected; 0 when all are. At a node
+ *     of the other site that hears nothing of the active one: for how long, which is the most that can be lost
  * @param appliedIndex newest log entry applied here
  * @param protectedIndex newest log entry known to be durable at the other site
  * @param members the nodes of both sites

@@ -121,7 +121,7 @@ final class ApplyCommand extends ApiCommand {
     }
 
     private static ForecastView none() {
-        return new ForecastView(List.of(), List.of(), List.of(), List.of(), List.of());
+        return ForecastView.NOTHING;
     }
 
     // ---------------------------------------------------------------- writing

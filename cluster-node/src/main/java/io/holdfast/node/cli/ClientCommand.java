@@ -314,14 +314,16 @@ final class ClientCommand {
             @Nullable Moment lastBackup,
             @Nullable Moment nextBackup,
             @Nullable String idle,
-            ClientView.@Nullable Rpo rpo) {
+            ClientView.@Nullable Rpo rpo,
+            ClientView.@Nullable Rto rto) {
         static Listed of(ResourceView client, Optional<ClientView> backups) {
             return new Listed(
                     client,
                     backups.map(ClientView::lastBackup).orElse(null),
                     backups.map(ClientView::nextBackup).orElse(null),
                     backups.map(ClientView::idle).orElse(null),
-                    backups.map(ClientView::rpo).orElse(null));
+                    backups.map(ClientView::rpo).orElse(null),
+                    backups.map(ClientView::rto).orElse(null));
         }
     }
 
@@ -331,6 +333,15 @@ final class ClientCommand {
                 + (rpo.held() ? ", now " : " MISSED, now ")
                 + Text.seconds(rpo.seconds())
                 + (rpo.problem() == null ? "" : ": " + rpo.problem());
+    }
+
+    /** {@code 1h, takes 12 m}: what a restore has measured stands beside what it may take. */
+    static String rto(ClientView.Rto rto) {
+        return rto.target()
+                + (rto.seconds() == null
+                        ? ", not measured"
+                        : (Boolean.TRUE.equals(rto.held()) ? ", takes " : " MISSED, takes ")
+                                + Text.seconds(rto.seconds()));
     }
 
     /** Lists clients. */
@@ -355,6 +366,7 @@ final class ClientCommand {
                             "LAST BACKUP",
                             "NEXT BACKUP",
                             "RPO",
+                            "RTO",
                             "GROUP",
                             "SOURCE",
                             "ADDRESS",
@@ -368,6 +380,7 @@ final class ClientCommand {
                         listed.lastBackup() == null ? "never" : Text.time(listed.lastBackup()),
                         listed.nextBackup() == null ? "none" : Text.time(listed.nextBackup()),
                         listed.rpo() == null ? "-" : rpo(listed.rpo()),
+                        listed.rto() == null ? "-" : rto(listed.rto()),
                         client.group(),
                         client.retired() ? "retired" : String.join(", ", client.sources()),
                         client.address().toString(),

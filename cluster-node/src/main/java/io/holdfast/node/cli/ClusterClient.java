@@ -199,19 +199,20 @@ final class ClusterClient implements AutoCloseable {
     private List<Seen> silent(List<OperatorContext.Node> nodes, List<Seen> seen) {
         return nodes.stream()
                 .filter(n -> seen.stream().noneMatch(s -> s.node().equals(n)))
-                .map(n -> new Seen(n, api(n), null, true))
+                .map(n -> new Seen(n, client(n).api(), null, true))
                 .toList();
     }
 
-    private RestClient api(OperatorContext.Node node) {
+    private RestClient client(OperatorContext.Node node) {
         return RestClient.of(pool, tls, node.rest());
     }
 
     private Seen ask(OperatorContext.Node node) {
-        RestClient api = api(node);
+        RestClient client = client(node);
+        NodeApi api = client.api();
         while (true) {
             try {
-                return new Seen(node, api, api.health(BUSY), false);
+                return new Seen(node, api, client.health(BUSY), false);
             } catch (ApiException e) {
                 if (!(e.getCause() instanceof HttpConnectTimeoutException)
                         || !takesConnections(node)) {

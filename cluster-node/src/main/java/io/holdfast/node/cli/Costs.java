@@ -30,6 +30,7 @@ record Costs(ForecastView forecast) {
                                         + Text.time(e.newest())
                                         + "."));
         forecast.stopped().forEach(c -> lines.add("Client " + c + " would be backed up no more."));
+        forecast.dropped().forEach(d -> lines.add("No new backup would have " + d + "."));
         forecast.unreachable()
                 .forEach(e -> lines.add("At DR nothing would stand for " + e + " any more."));
         forecast.locked()

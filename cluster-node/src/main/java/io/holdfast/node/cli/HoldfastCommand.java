@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.UUID;
@@ -24,57 +25,15 @@ import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.ArgGroupSpec;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Spec;
 
 /** The {@code holdfast} command. */
 @Command(
         name = "holdfast",
         description = "A backup cluster that survives the loss of its site.",
-        subcommands = {
-            InitCommand.class,
-            ServerCommand.class,
-            AgentCommand.class,
-            ClientCommand.class,
-            RecordCommands.Groups.class,
-            RecordCommands.Schedules.class,
-            RecordCommands.Devices.class,
-            RecordCommands.Catalogs.class,
-            ExportCommand.class,
-            ApplyCommand.class,
-            NodeCommand.class,
-            OperatorCommand.class,
-            CertificatesCommand.class,
-            ReplicationCommand.class,
-            BackupCommand.class,
-            JobsCommand.class,
-            JobCommand.class,
-            PiecesCommand.class,
-            LsCommand.class,
-            VersionsCommand.class,
-            RestoreCommand.class,
-            StatusCommand.class,
-            FailoverCommand.class,
-            SwitchoverCommand.class,
-            AutoFailoverCommand.class,
-            AckPolicyCommand.class,
-            ReadmitCommand.class,
-            LossLedgerCommand.class,
-            ReconcileCommand.class,
-            RehearseCommand.class,
-            StorageCommand.class,
-            VerifyCommand.class,
-            RetentionCommand.class,
-            RecordCommands.Policies.class,
-            ExpireCommand.class,
-            HoldCommand.class,
-            UndeleteCommand.class,
-            GcCommand.class,
-            SiteCommand.class,
-            IdentifierCommand.class,
-            CompletionCommand.class,
-            ManCommand.class
-        },
         footer = {
             "",
             "Commands that ask a cluster take --context FILE and --json.",
@@ -85,6 +44,55 @@ import picocli.CommandLine.Spec;
             "Example: holdfast status --context /srv/holdfast/operator/context.json"
         })
 public final class HoldfastCommand implements Runnable {
+    /** In the order in which the help lists them. */
+    private static final List<Class<?>> COMMANDS =
+            List.of(
+                    InitCommand.class,
+                    ServerCommand.class,
+                    AgentCommand.class,
+                    ClientCommand.class,
+                    RecordCommands.Groups.class,
+                    RecordCommands.Schedules.class,
+                    RecordCommands.Devices.class,
+                    RecordCommands.Catalogs.class,
+                    ExportCommand.class,
+                    ApplyCommand.class,
+                    NodeCommand.class,
+                    OperatorCommand.class,
+                    CertificatesCommand.class,
+                    ReplicationCommand.class,
+                    BackupCommand.class,
+                    JobsCommand.class,
+                    JobCommand.class,
+                    PiecesCommand.class,
+                    LsCommand.class,
+                    VersionsCommand.class,
+                    RestoreCommand.class,
+                    StatusCommand.class,
+                    FailoverCommand.class,
+                    SwitchoverCommand.class,
+                    AutoFailoverCommand.class,
+                    AckPolicyCommand.class,
+                    ReadmitCommand.class,
+                    LossLedgerCommand.class,
+                    ReconcileCommand.class,
+                    RehearseCommand.class,
+                    StorageCommand.class,
+                    VerifyCommand.class,
+                    RetentionCommand.class,
+                    RecordCommands.Policies.class,
+                    ExpireCommand.class,
+                    HoldCommand.class,
+                    UndeleteCommand.class,
+                    GcCommand.class,
+                    SiteCommand.class,
+                    IdentifierCommand.class,
+                    CompletionCommand.class,
+                    ManCommand.class);
+
+    /** No command has this name. */
+    private static final String EVERY = "*";
+
     @Spec CommandSpec spec = CommandSpec.create();
 
     private final Supplier<Optional<Terminal>> terminal;
@@ -140,7 +148,7 @@ public final class HoldfastCommand implements Runnable {
             PrintWriter err,
             Supplier<Optional<Terminal>> terminal,
             String... args) {
-        CommandLine line = line(terminal);
+        CommandLine line = line(terminal, args.length == 0 ? "" : args[0]);
         line.registerConverter(UUID.class, HoldfastCommand::uuid);
         line.setOut(out).setErr(err).setCaseInsensitiveEnumValuesAllowed(true);
         boolean json = Arrays.asList(args).contains("--json");
@@ -154,17 +162,68 @@ public final class HoldfastCommand implements Runnable {
 
     /** The whole tree of commands, with those that other jars contribute. */
     static CommandLine line() {
-        return line(Terminal::find);
+        return line(Terminal::find, EVERY);
     }
 
-    private static CommandLine line(Supplier<Optional<Terminal>> terminal) {
+    /**
+     * The tree of commands.
+     *
+     * @param asked the one command that is needed whole; of the others only the name and what it does. To build
+     *     all of them takes longer than most commands do
+     */
+    private static CommandLine line(Supplier<Optional<Terminal>> terminal, String asked) {
         CommandLine line = new CommandLine(new HoldfastCommand(terminal));
+        List<Object> commands = new ArrayList<>(COMMANDS);
         for (CommandContribution contribution : ServiceLoader.load(CommandContribution.class)) {
-            contribution.commands().forEach(line::addSubcommand);
+            commands.addAll(contribution.commands());
+        }
+        for (Object command : commands) {
+            Class<?> type = command instanceof Class<?> known ? known : command.getClass();
+            Command about = Objects.requireNonNull(type.getAnnotation(Command.class));
+            if (asked.equals(EVERY) || asked.equals(about.name())) {
+                line.addSubcommand(command);
+            } else {
+                line.getCommandSpec().addSubcommand(about.name(), outline(about));
+            }
         }
         RecordCommands.addTo(line);
+        line.setUsageHelpAutoWidth(true);
+        line.setUsageHelpLongOptionsMaxWidth(30);
+        line.setHelpFactory(Usage::new);
         prepare(line);
         return line;
+    }
+
+    private static CommandSpec outline(Command about) {
+        CommandSpec spec = CommandSpec.create().name(about.name());
+        spec.usageMessage().description(about.description()).hidden(about.hidden());
+        return spec;
+    }
+
+    /** Its first line names what must be given, too. */
+    private static final class Usage extends CommandLine.Help {
+        Usage(CommandSpec spec, ColorScheme colors) {
+            super(spec, colors);
+        }
+
+        @Override
+        public String abbreviatedSynopsis() {
+            StringBuilder required = new StringBuilder();
+            for (ArgGroupSpec group : commandSpec().argGroups()) {
+                if (group.multiplicity().min() > 0 && !group.requiredArgs().isEmpty()) {
+                    required.append(group.synopsis()).append(' ');
+                }
+            }
+            for (OptionSpec option : commandSpec().options()) {
+                if (option.required() && option.group() == null) {
+                    required.append(option.longestName())
+                            .append('=')
+                            .append(option.paramLabel())
+                            .append(' ');
+                }
+            }
+            return super.abbreviatedSynopsis().replace("[OPTIONS]", required + "[OPTIONS]");
+        }
     }
 
     private static UUID uuid(String text) {
@@ -191,8 +250,6 @@ public final class HoldfastCommand implements Runnable {
                                     .build());
         }
         line.getCommandSpec().usageMessage().sortOptions(false).abbreviateSynopsis(true);
-        line.setUsageHelpAutoWidth(true);
-        line.setUsageHelpLongOptionsMaxWidth(30);
         line.getSubcommands().values().forEach(HoldfastCommand::prepare);
     }
 

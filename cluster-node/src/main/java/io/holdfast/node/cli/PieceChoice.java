@@ -129,9 +129,12 @@ record PieceChoice(PieceView piece, String path) {
                 having(cluster, client, path).stream()
                         .filter(c -> c.piece().backupTime().micros() <= until)
                         .toList();
+        long now = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
         return found.stream()
                 .filter(c -> !c.lacks(path))
+                .filter(c -> !Moment.isToCome(c.piece().backupTime().micros(), now))
                 .findFirst()
+                .or(() -> found.stream().filter(c -> !c.lacks(path)).findFirst())
                 .or(() -> found.stream().findFirst())
                 .orElseThrow(() ->
                         new Problem(

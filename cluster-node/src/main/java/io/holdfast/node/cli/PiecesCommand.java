@@ -2,6 +2,7 @@ package io.holdfast.node.cli;
 
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
+import io.holdfast.standard.ClientResource;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +62,11 @@ final class PiecesCommand extends ApiCommand {
                                     : ""),
                     piece.originCatalog(),
                     piece.sources().stream()
-                            .map(s -> piece.lacks().contains(s) ? s + " (incomplete)" : s)
+                            .map(s ->
+                                    piece.lacks().stream()
+                                                    .anyMatch(lost -> ClientResource.isIn(lost, s))
+                                            ? s + " (incomplete)"
+                                            : s)
                             .collect(Collectors.joining(", ")));
         }
         output.result(

@@ -78,6 +78,9 @@ final class RecordCommands {
             if (group.getCommandSpec().usageMessage().description().length == 0) {
                 group.getCommandSpec().usageMessage().description(kind.description());
             }
+            if (group.getCommandSpec().userObject() == null) {
+                continue; // an outline, of a command that is not asked for
+            }
             if (kind == Kind.CLIENT) {
                 ClientCommand.Add.addFields(
                         Objects.requireNonNull(group.getSubcommands().get("add")).getCommandSpec());
@@ -348,6 +351,9 @@ final class RecordCommands {
                         b.nextBackup() == null ? "none: " + b.idle() : Text.time(b.nextBackup()));
                 if (b.rpo() != null) {
                     table.row("RPO", ClientCommand.rpo(b.rpo()));
+                }
+                if (b.rto() != null) {
+                    table.row("RTO", ClientCommand.rto(b.rto()));
                 }
             });
             if (!namedBy.isEmpty()) {

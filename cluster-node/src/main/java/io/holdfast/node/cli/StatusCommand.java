@@ -66,6 +66,10 @@ final class StatusCommand extends ApiCommand {
         return text.toString();
     }
 
+    private static boolean has(StatusView s, String kind) {
+        return s.needs().stream().anyMatch(n -> n.kind().equals(kind));
+    }
+
     static String show(StatusView s) {
         StringBuilder text = new StringBuilder(needs(s)).append('\n');
         text.append(
@@ -76,9 +80,9 @@ final class StatusCommand extends ApiCommand {
                         s.profile(),
                         s.mode(),
                         s.activeSite(),
-                        s.needs().stream().anyMatch(n -> n.kind().equals("waits"))
+                        has(s, "waits")
                                 ? "waits to be active"
-                                : "is active",
+                                : has(s, "active-silent") ? "was last active" : "is active",
                         s.epoch()));
         text.append(
                 String.format(
@@ -86,9 +90,11 @@ final class StatusCommand extends ApiCommand {
                         "Replication %s%s; RPO at risk %s; %s job%s open, %s piece%s not at the"
                                 + " other site%n",
                         s.replication(),
-                        s.replicationSince() == null
-                                ? ""
-                                : " since " + Text.time(s.replicationSince()),
+                        has(s, "active-silent")
+                                ? " when site " + s.activeSite() + " was last heard"
+                                : s.replicationSince() == null
+                                        ? ""
+                                        : " since " + Text.time(s.replicationSince()),
                         Text.seconds(s.rpoSeconds()),
                         s.openJobs(),
                         s.openJobs() == 1 ? "" : "s",

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -106,6 +107,16 @@ final class VerifyCommand extends ApiCommand {
         return "verify  " + String.join("  ", parts);
     }
 
+    /** Whether a piece is not whole at two stores: then the same chunk may be damaged at both. */
+    private static boolean isHurtTwice(VerificationView view) {
+        List<UUID> pieces =
+                view.stores().stream()
+                        .flatMap(s -> s.pieces().stream())
+                        .map(VerificationView.Piece::piece)
+                        .toList();
+        return Set.copyOf(pieces).size() < pieces.size();
+    }
+
     static String show(VerificationView view, boolean heal) {
         StringBuilder text = new StringBuilder();
         Text.Table stores =
@@ -139,8 +150,13 @@ final class VerifyCommand extends ApiCommand {
         boolean all = view.stores().stream().allMatch(VerificationView.Store::whole);
         if (left > 0 && heal) {
             text.append(
-                    "What is whole at neither site is stored again by a full backup, where its"
-                            + " source still has it: holdfast backup --full CLIENT\n");
+                    "What is whole at neither site is stored again by the next backup, where its"
+                            + " source still has it: holdfast backup CLIENT\n");
+        } else if (left > 0 && isHurtTwice(view)) {
+            text.append(
+                    "Put back what the other site still has whole: holdfast verify --heal\n"
+                            + "What neither has is stored again by the next backup, where its"
+                            + " source still has it: holdfast backup CLIENT\n");
         } else if (left > 0) {
             text.append("Put it back from the other site: holdfast verify --heal\n");
         } else if (all) {

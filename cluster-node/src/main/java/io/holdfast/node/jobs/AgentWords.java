@@ -24,6 +24,9 @@ public final class AgentWords {
     /** Most bytes or files: sums of some thousand of them are still numbers. */
     static final long MAX_COUNT = 1L << 50;
 
+    /** As many as an agent tells of. */
+    private static final int MAX_MOUNTED = 200;
+
     /** Before what stands among the server's own words, and may come with a command to run. */
     static final String SAYS = "Its agent says: ";
 
@@ -77,6 +80,16 @@ public final class AgentWords {
                 .limit(ClientResource.MOST_SOURCES)
                 .map(files -> Math.clamp(files, -2, MAX_COUNT))
                 .forEach(brief::addSourceFiles);
+        brief.clearMounted()
+                .addAllMounted(outcome.getMountedList().stream().limit(MAX_MOUNTED).toList())
+                .clearUnmounted()
+                .addAllUnmounted(outcome.getUnmountedList().stream().limit(MAX_MOUNTED).toList())
+                .clearHalfRestored()
+                .addAllHalfRestored(
+                        outcome.getHalfRestoredList().stream()
+                                .filter(path -> path.length() <= MAX_CHARS)
+                                .limit(MAX_MOUNTED)
+                                .toList());
         return brief.setMessage(message.isEmpty() ? "" : SAYS + message)
                 .setTotals(brief(outcome.getTotals()))
                 .setSourceBytes(count(outcome.getSourceBytes()))

@@ -322,7 +322,8 @@ public final class JobPlanner {
                                 .setRunBefore(rules.runBefore().orElse(""))
                                 .setRunAfter(rules.runAfter().orElse(""))
                                 .setRunSeconds((int) rules.runLimit().toSeconds())
-                                .setBytesPerSecond(rules.bandwidth().orElse(0L)))
+                                .setBytesPerSecond(rules.bandwidth().orElse(0L))
+                                .addAllMounted(Shrinkage.mounted(lookup.state(), job)))
                 .build();
     }
 

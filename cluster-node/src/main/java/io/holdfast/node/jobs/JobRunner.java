@@ -13,7 +13,6 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.storage.StoredPiece;
-import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.catalog.CatalogRow;
@@ -177,7 +176,7 @@ public final class JobRunner implements AutoCloseable {
                                     .setReason(reason)
                                     .build());
         } catch (StatusRuntimeException e) {
-            throw Errors.of(e);
+            throw AgentWords.refusal(e);
         }
     }
 
@@ -585,14 +584,11 @@ public final class JobRunner implements AutoCloseable {
     }
 
     private Outcome warned(JobRecord job, Outcome outcome, List<Shrinkage> shrunk) {
-        Optional<ClientResource> client =
-                RecordView.in(log.state()).client(job.client()).map(RecordView.Client::view);
-        String name = client.map(ClientResource::name).orElse(job.client().toString());
-        String usual = client.map(ClientResource::sourcePath).orElse("");
+        ClientResource client = JobPlanner.clientOf(RecordView.in(log.state()), job).view();
         List<String> untold =
                 shrunk.stream()
-                        .filter(s -> !s.isGone()) // of which the agent has warned
-                        .map(s -> s.message(job, name, usual))
+                        .filter(s -> !s.isToldByAgent())
+                        .map(s -> s.message(job, client))
                         .toList();
         untold.forEach(message ->
                 journal.line(
@@ -601,7 +597,7 @@ public final class JobRunner implements AutoCloseable {
                                 .setLevel(LogLine.Level.WARNING)
                                 .setMessage(message)
                                 .build()));
-        return warned(outcome, untold.size(), shrunk.getFirst().message(job, name, usual));
+        return warned(outcome, untold.size(), shrunk.getFirst().message(job, client));
     }
 
     /** What an interrupted backup had sent: the next one may go on with it, also at the other site. */

@@ -1,6 +1,7 @@
 package io.holdfast.node.jobs;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Moment;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
 import io.holdfast.replication.state.ClusterState;
@@ -76,7 +77,7 @@ public record RecoveryPoint(
     }
 
     /** Of each client whose policy has one. Looks at all jobs once. */
-    public static Map<UUID, RecoveryPoint> all(RecordView lookup) {
+    public static Map<UUID, RecoveryPoint> all(RecordView lookup, long nowMicros) {
         ClusterState state = lookup.state();
         Map<UUID, History> histories = new HashMap<>();
         for (Client client : lookup.clients()) {
@@ -90,7 +91,9 @@ public record RecoveryPoint(
         }
         for (JobRecord job : state.jobs()) {
             History history = histories.get(job.client());
-            if (history != null && job.kind().equals("backup")) {
+            if (history != null
+                    && job.kind().equals("backup")
+                    && !Moment.isToCome(job.openedMicros(), nowMicros)) {
                 history.add(job);
             }
         }

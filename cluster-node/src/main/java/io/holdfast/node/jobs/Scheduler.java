@@ -113,7 +113,8 @@ public final class Scheduler {
 
     /** Backs up whom the RPO of a policy asks for. */
     private void firePoints(RecordView lookup, Instant now) {
-        Map<UUID, RecoveryPoint> points = RecoveryPoint.all(lookup);
+        Map<UUID, RecoveryPoint> points =
+                RecoveryPoint.all(lookup, ChronoUnit.MICROS.between(Instant.EPOCH, now));
         for (Client client : lookup.clients()) {
             RecoveryPoint point = points.get(client.id());
             if (point != null && !point.busy()) {

@@ -2,6 +2,7 @@ package io.holdfast.node.jobs;
 
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.Sizes;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
@@ -17,17 +18,40 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A source of which a backup has nothing, or only few of the files that the source had: a disk that is not mounted
- * looks like an empty folder. Such a piece stands, with a warning, and does not count as its client's newest good one.
- * Whoever means it orders a full backup by hand, which is then the measure. Pure.
+ * What a backup lacks of its sources, as far as the backups before tell: a disk that is not mounted looks like an empty
+ * folder. Such a piece stands, with a warning, and does not count as its client's newest good one. Whoever means it
+ * orders a full backup by hand, which is then the measure. Pure.
  *
  * @param source its path on the client
- * @param before how many files the newest backup that had it whole had of it; 0 when there is none
- * @param files how many there are now; -1 when the source is not there
+ * @param how in which way
+ * @param before how many files or bytes the newest backup that had it whole had of it; 0 when that says nothing
+ * @param now how many there are
  */
-record Shrinkage(String source, long before, long files) {
+record Shrinkage(String source, How how, long before, long now) {
+    /** In which way something is lacking. */
+    enum How {
+        /** The source is not there, or a symlink. */
+        GONE,
+        /** It has few of the files that it had. */
+        FILES,
+        /** It has few of the bytes that it had. */
+        BYTES,
+        /** A disk was mounted on this folder, and none with anything on it is now. */
+        UNMOUNTED,
+        /** A restore into this folder was interrupted, or went on meanwhile. */
+        HALF_RESTORED
+    }
+
     /** In a catalog row's free fields: how many files each of several sources had, in lines, in their order. */
     private static final String SOURCE_FILES = "sourceFiles";
+
+    /** In a catalog row's free fields: the folders on which a disk is mounted, or should be, in lines. */
+    private static final String MOUNTED = "mounted";
+
+    /** How long that may be: it stands in the record for each backup. */
+    private static final int LONGEST_MOUNTED = 4_000;
+
+    private static final int MOST_HALF_RESTORED = 5;
 
     /** What an agent says of a source that is there, and has nothing at all in it. */
     private static final long EMPTY = -2;
@@ -35,56 +59,115 @@ record Shrinkage(String source, long before, long files) {
     /** Sources of fewer files come and go. */
     private static final long FEWEST = 10;
 
-    /** Unless they are large: a folder of some disk images. */
-    private static final long LARGE = 64L << 20;
+    /** A source of fewer bytes may lose most of them in a day's work: somebody deletes one large file. */
+    private static final long LARGE = 1L << 30;
 
-    /** Which sources of a complete backup are not there, or lost most of their files. */
+    /** Which sources of a complete backup are not there, or lost most of what they had, and which disks are missing. */
     static List<Shrinkage> of(ClusterState state, JobRecord job, Outcome outcome) {
-        Identifier input = input(job);
-        List<String> sources = JobPlanner.parts(input);
-        boolean byHand =
-                job.level().equals("full") && !Scheduler.isOfSchedule(job.id(), job.client());
-        List<JobRecord> before = before(state, job.client()).toList();
+        List<String> sources = JobPlanner.parts(input(job));
+        boolean byHand = isMeasure(job);
         List<Shrinkage> found = new ArrayList<>();
         if (sources.isEmpty()) {
-            long files = outcome.getFilesTotal();
-            before.stream()
-                    .filter(j -> files(j, input.location()).isPresent())
-                    .findFirst()
-                    .ifPresent(j -> {
-                        long had = files(j, input.location()).orElseThrow();
-                        boolean wasLarge =
-                                JobPlanner.parts(input(j)).isEmpty()
-                                        && j.totals().sourceBytes() >= LARGE;
-                        if (!byHand && (hasShrunk(had, files) || files == 0 && wasLarge)) {
-                            found.add(new Shrinkage(input.location(), had, files));
-                        }
-                    });
+            if (!byHand) {
+                ofOne(state, job, outcome).ifPresent(found::add);
+            }
         } else if (outcome.getSourceFilesCount() == sources.size()) {
             for (int i = 0; i < sources.size(); i++) {
-                String source = sources.get(i);
-                long told = outcome.getSourceFiles(i);
-                long files = Math.max(told, told == EMPTY ? 0 : -1);
-                long had =
-                        before.stream()
-                                .flatMap(j -> files(j, source).stream())
-                                .findFirst()
-                                .orElse(0L);
-                if (files < 0 || !byHand && (told == EMPTY && had > 0 || hasShrunk(had, files))) {
-                    found.add(new Shrinkage(source, had, files));
-                }
+                ofMany(state, job, sources.get(i), outcome.getSourceFiles(i), byHand)
+                        .ifPresent(found::add);
             }
+        }
+        mounted(state, job).stream()
+                .filter(outcome.getUnmountedList()::contains)
+                .filter(path -> found.stream().noneMatch(s -> s.source().equals(path)))
+                .forEach(path -> found.add(new Shrinkage(path, How.UNMOUNTED, 0, 0)));
+        if (!byHand) {
+            List<String> all = sources(job);
+            outcome.getHalfRestoredList().stream()
+                    .filter(path -> isIn(path, all) && path.lines().count() == 1)
+                    .limit(MOST_HALF_RESTORED)
+                    .forEach(path -> found.add(new Shrinkage(path, How.HALF_RESTORED, 0, 0)));
         }
         return found;
     }
 
-    /** Whether the source is not there at all. */
-    boolean isGone() {
-        return files < 0;
+    /** Whether somebody has ordered it to say that everything is as it should be. */
+    private static boolean isMeasure(JobRecord job) {
+        return job.level().equals("full") && !Scheduler.isOfSchedule(job.id(), job.client());
+    }
+
+    private static Optional<Shrinkage> ofOne(ClusterState state, JobRecord job, Outcome outcome) {
+        String source = input(job).location();
+        return before(state, job.client())
+                .filter(j -> files(j, source).isPresent())
+                .findFirst()
+                .flatMap(j -> {
+                    long files = files(j, source).orElseThrow();
+                    long bytes =
+                            JobPlanner.parts(input(j)).isEmpty() ? j.totals().sourceBytes() : 0;
+                    if (hasShrunk(files, outcome.getFilesTotal())
+                            || outcome.getFilesTotal() == 0 && files > 0) {
+                        return Optional.of(
+                                new Shrinkage(source, How.FILES, files, outcome.getFilesTotal()));
+                    }
+                    return bytes >= LARGE && outcome.getSourceBytes() < bytes / 10
+                            ? Optional.of(
+                                    new Shrinkage(
+                                            source, How.BYTES, bytes, outcome.getSourceBytes()))
+                            : Optional.empty();
+                });
+    }
+
+    /** @param told by the agent: files, or why there are none */
+    private static Optional<Shrinkage> ofMany(
+            ClusterState state, JobRecord job, String source, long told, boolean byHand) {
+        long had =
+                before(state, job.client())
+                        .flatMap(j -> files(j, source).stream())
+                        .findFirst()
+                        .orElse(0L);
+        if (told < 0 && told != EMPTY) {
+            return Optional.of(new Shrinkage(source, How.GONE, had, 0));
+        }
+        return !byHand && (told == EMPTY && had > 0 || hasShrunk(had, told))
+                ? Optional.of(new Shrinkage(source, How.FILES, had, Math.max(0, told)))
+                : Optional.empty();
     }
 
     private static boolean hasShrunk(long before, long files) {
         return before >= FEWEST && files < before / 2;
+    }
+
+    /** Whether the agent has warned of it by itself. */
+    boolean isToldByAgent() {
+        return how != How.FILES && how != How.BYTES;
+    }
+
+    /** The folders in a backup's sources that should have a disk mounted, as they had when they were backed up last. */
+    static List<String> mounted(ClusterState state, JobRecord job) {
+        if (isMeasure(job)) {
+            return List.of();
+        }
+        List<String> sources = sources(job);
+        return before(state, job.client())
+                .filter(j -> !j.id().equals(job.id()))
+                .filter(j -> sources.stream().allMatch(source -> isIn(source, sources(j))))
+                .findFirst()
+                .flatMap(JobRecord::row)
+                .map(row -> row.optional().getOrDefault(MOUNTED, ""))
+                .stream()
+                .flatMap(String::lines)
+                .filter(path -> isIn(path, sources))
+                .toList();
+    }
+
+    private static boolean isIn(String path, List<String> folders) {
+        return folders.stream().anyMatch(folder -> ClientResource.isIn(path, folder));
+    }
+
+    private static List<String> sources(JobRecord job) {
+        List<String> parts = JobPlanner.parts(input(job));
+        return parts.isEmpty() ? List.of(input(job).location()) : parts;
     }
 
     private static Identifier input(JobRecord job) {
@@ -94,7 +177,9 @@ record Shrinkage(String source, long before, long files) {
     /** How many files a backup has of a source; empty when it does not have it, or not whole. */
     private static Optional<Long> files(JobRecord job, String source) {
         Map<String, String> optional = job.row().map(CatalogRecord::optional).orElseThrow();
-        if (optional.getOrDefault(JobRecord.LACKS, "").lines().anyMatch(source::equals)) {
+        if (optional.getOrDefault(JobRecord.LACKS, "")
+                .lines()
+                .anyMatch(lost -> ClientResource.isIn(lost, source))) {
             return Optional.empty();
         }
         List<String> sources = JobPlanner.parts(input(job));
@@ -120,6 +205,10 @@ record Shrinkage(String source, long before, long files) {
                             .map(String::valueOf)
                             .collect(Collectors.joining("\n")));
         }
+        String mounted = mounted(found, outcome.getMountedList());
+        if (!mounted.isEmpty()) {
+            fields.put(MOUNTED, mounted);
+        }
         if (!found.isEmpty()) {
             fields.put(
                     JobRecord.LACKS,
@@ -129,22 +218,43 @@ record Shrinkage(String source, long before, long files) {
     }
 
     /**
+     * In lines, the disks that there are and those that are missed, which stay so until somebody says that it is right.
+     * An agent may say anything: the shortest ones, as far as there is room.
+     */
+    private static String mounted(List<Shrinkage> found, List<String> told) {
+        StringBuilder lines = new StringBuilder();
+        Stream.concat(
+                        found.stream().filter(s -> s.how() == How.UNMOUNTED).map(Shrinkage::source),
+                        told.stream()
+                                .filter(path -> path.lines().count() == 1)
+                                .sorted(Comparator.comparingInt(String::length)))
+                .distinct()
+                .filter(path -> lines.length() + path.length() < LONGEST_MOUNTED)
+                .forEach(path -> lines.append(lines.isEmpty() ? "" : "\n").append(path));
+        return lines.toString();
+    }
+
+    /**
      * The sources that a piece should have and does not have whole, as far as a restore wants them.
      *
      * @param wanted paths below the piece's root; none for all of it
      */
     static List<String> lacking(CatalogRecord row, List<String> wanted) {
         String root = row.dataPiece().endsWith("/") ? row.dataPiece() : row.dataPiece() + "/";
+        return wanted.isEmpty()
+                ? row.optional().getOrDefault(JobRecord.LACKS, "").lines().toList()
+                : wanted.stream()
+                        .flatMap(path -> lacking(row, root + path).stream())
+                        .distinct()
+                        .toList();
+    }
+
+    /** The same of what stands at or below a path on the client. */
+    private static List<String> lacking(CatalogRecord row, String path) {
         return row.optional()
                 .getOrDefault(JobRecord.LACKS, "")
                 .lines()
-                .filter(source ->
-                        wanted.isEmpty()
-                                || wanted.stream()
-                                        .map(path -> root + path)
-                                        .anyMatch(path ->
-                                                ClientResource.isIn(path, source)
-                                                        || ClientResource.isIn(source, path)))
+                .filter(lost -> ClientResource.isIn(path, lost) || ClientResource.isIn(lost, path))
                 .toList();
     }
 
@@ -175,7 +285,8 @@ record Shrinkage(String source, long before, long files) {
 
     private static Optional<JobRecord> whole(ClusterState state, UUID client, String source) {
         return before(state, client)
-                .filter(j -> !j.isExpired() && files(j, source).isPresent())
+                .filter(j -> !j.isExpired() && isIn(source, sources(j)))
+                .filter(j -> lacking(j.row().orElseThrow(), source).isEmpty())
                 .findFirst();
     }
 
@@ -190,30 +301,58 @@ record Shrinkage(String source, long before, long files) {
     /**
      * For people.
      *
-     * @param client its name
-     * @param usual the source that its record names: of another one the advice has to speak
+     * @param client as the record has it
      */
-    String message(JobRecord job, String client, String usual) {
-        if (isGone()) {
-            return "Source "
-                    + source
-                    + " is not there, or a symlink, and not in this backup. The backups before stay."
-                    + " Mount it, or name the right sources: holdfast client set "
-                    + client
-                    + " --source PATH";
-        }
+    String message(JobRecord job, ClientResource client) {
         String location = input(job).location();
-        String which = location.equals(usual) ? client : client + " --source " + quoted(location);
+        String again =
+                "holdfast backup "
+                        + client.name()
+                        + (location.equals(client.sourcePath())
+                                ? ""
+                                : " --source " + quoted(location))
+                        + " --full";
+        return switch (how) {
+            case GONE -> {
+                String others =
+                        client.sources().stream()
+                                .filter(s -> !s.equals(source))
+                                .map(s -> " --source " + quoted(s))
+                                .collect(Collectors.joining());
+                yield "Source "
+                        + source
+                        + " is not there, or a symlink, and not in this backup. The backups before"
+                        + " stay. Mount it; if it has moved, or is gone for good, name all sources"
+                        + " that there are: holdfast client set "
+                        + client.name()
+                        + (others.isEmpty() ? " --source PATH" : others);
+            }
+            case UNMOUNTED ->
+                    "A disk was mounted at "
+                            + source
+                            + " at the last good backup, and none is now: what is on it is not in this"
+                            + " backup. The backups before stay. Mount it; if that is right, say so"
+                            + " with: "
+                            + again;
+            case HALF_RESTORED ->
+                    "A restore into "
+                            + source
+                            + " was interrupted, or still went on: this backup has what it had written so"
+                            + " far. The backups before stay. Repeat the restore, or remove what it left"
+                            + " there, whose names begin with .holdfast-";
+            case FILES -> few(now + " files", Long.toString(before), location, again);
+            case BYTES -> few(Sizes.of(now), Sizes.of(before), location, again);
+        };
+    }
+
+    private String few(String are, String were, String location, String again) {
         return "Only "
-                + files
-                + " files"
+                + are
                 + (source.equals(location) ? "" : " in " + source)
                 + " where the last good backup had "
-                + before
-                + ": is a disk not mounted? The backups before stay. If that is right, say so with:"
-                + " holdfast backup "
-                + which
-                + " --full";
+                + were
+                + ": is a disk not mounted? The backups before stay. If that is right, say so with: "
+                + again;
     }
 
     /** As a shell takes it for one word. */

@@ -37,7 +37,7 @@ public enum Kind {
             Resource.Type.POLICY,
             "policies",
             "Policies: how long data stays, and at which level a backup is green.",
-            "gold --retention 'P35D, monthly 12' --green-at dr-data --rpo 3h",
+            "gold --retention 'P35D, monthly 12' --green-at dr-data --rpo 3h --rto 1h",
             Field.required("retention", "RETENTION", "Clauses with commas between, or: forever."),
             Field.optional(
                     "retentionDr", "RETENTION", "How long DR keeps. Default: as long as local."),
@@ -59,7 +59,12 @@ public enum Kind {
                     "rpo",
                     "TIME",
                     "No more may be lost than what changed in so long, as in 3h: clients are backed"
-                            + " up as often as that needs, beside their schedule.")),
+                            + " up as often as that needs, beside their schedule."),
+            Field.optional(
+                    "rto",
+                    "TIME",
+                    "A client must be restored within that time, as in 1h. 'client list' says how long it"
+                            + " takes, as restores have measured it.")),
     /** Where backups go. */
     DEVICE(
             Resource.Type.DEVICE,

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import java.lang.reflect.Type;
 
 /** The values of {@link io.holdfast.node.api} as JSON, in the form that the REST API uses. */
 public final class ApiJson {
@@ -40,5 +41,10 @@ public final class ApiJson {
     /** Reads a value. */
     public static <T> T read(String text, TypeReference<T> type) throws JsonProcessingException {
         return MAPPER.readValue(text, type);
+    }
+
+    /** The same for a type that is known only when it runs. */
+    static Object read(String text, Type type) throws JsonProcessingException {
+        return MAPPER.readValue(text, MAPPER.constructType(type));
     }
 }

@@ -1,36 +1,36 @@
 package io.holdfast.node.rest;
 
 import io.holdfast.agent.Alarms;
+import io.holdfast.agent.tls.Admission;
+import io.holdfast.agent.tls.OpenConnections;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.micronaut.context.event.BeanCreatedEvent;
 import io.micronaut.context.event.BeanCreatedEventListener;
 import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
 import jakarta.inject.Singleton;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
 /**
- * Bounds what connections can take from the node. Each has a {@link RequestDeadline}. A peer may have
- * {@value #MAX_OF_PEER}. Of those that have not finished the handshake there are at most {@value
- * #MAX_STRANGERS}: a new one takes the place of the oldest, so that an honest peer, which is quick, gets in
- * also while somebody floods the port.
+ * Bounds what connections can take from the node. {@link Admission} is asked before anything is made for one, and {@link
+ * OpenConnections} which of those stay that have not finished the handshake. Each has a {@link RequestDeadline}. A peer
+ * may have {@value #MAX_OF_PEER}.
  */
 @Singleton
 final class Connections
         implements BeanCreatedEventListener<NettyServerCustomizer.Registry>, NettyServerCustomizer {
     static final int MAX_OF_PEER = 100;
-    static final int MAX_STRANGERS = 1000;
 
     private final Alarms alarms;
-    private final Set<Channel> strangers = new LinkedHashSet<>();
+    private final OpenConnections strangers = new OpenConnections();
     private final Map<PeerIdentity, Integer> peers = new ConcurrentHashMap<>();
 
     Connections(Alarms alarms) {
@@ -46,6 +46,9 @@ final class Connections
 
     @Override
     public NettyServerCustomizer specializeForChannel(Channel channel, ChannelRole role) {
+        if (role == ChannelRole.LISTENER) {
+            channel.pipeline().addFirst(new Door());
+        }
         return role != ChannelRole.CONNECTION
                 ? this
                 : new NettyServerCustomizer() {
@@ -63,32 +66,36 @@ final class Connections
                         "request-deadline",
                         new RequestDeadline());
         SslHandler tls = channel.pipeline().get(SslHandler.class);
-        meet(channel);
-        channel.closeFuture().addListener(_ -> forget(channel));
+        OpenConnections.Connection stranger =
+                strangers.met(channel.remoteAddress(), () -> cut(channel));
+        channel.closeFuture().addListener(_ -> stranger.closed());
         tls.handshakeFuture()
                 .addListener(shaken -> {
-                    forget(channel);
+                    stranger.closed();
                     if (shaken.isSuccess()) {
                         count(channel, identity(tls));
                     }
                 });
     }
 
-    private void meet(Channel channel) {
-        synchronized (strangers) {
-            strangers.add(channel);
-            if (strangers.size() > MAX_STRANGERS) {
-                Channel oldest = strangers.iterator().next();
-                strangers.remove(oldest);
-                var _ = oldest.close();
+    /** What a listener reads are new connections. */
+    private static final class Door extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object connection) {
+            Channel channel = (Channel) connection;
+            if (!Admission.ofProcess().enter()) {
+                channel.unsafe().closeForcibly();
+                return;
             }
+            channel.closeFuture().addListener(_ -> Admission.ofProcess().leave());
+            context.fireChannelRead(connection);
         }
     }
 
-    private void forget(Channel channel) {
-        synchronized (strangers) {
-            strangers.remove(channel);
-        }
+    /** At once: {@code channel.close()} asks TLS, which waits for a peer that says nothing. */
+    private static void cut(Channel channel) {
+        ChannelHandlerContext first = channel.pipeline().firstContext();
+        var _ = first == null ? channel.close() : first.close();
     }
 
     private void count(Channel channel, PeerIdentity peer) {

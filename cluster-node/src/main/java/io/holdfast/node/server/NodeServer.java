@@ -67,6 +67,7 @@ import io.holdfast.node.stores.StorageMoves;
 import io.holdfast.node.stores.StoreCare;
 import io.holdfast.node.stores.StoreCollectors;
 import io.holdfast.node.view.Needs.Fact;
+import io.holdfast.node.view.RecordLog;
 import io.holdfast.replication.raft.RaftEvents;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
@@ -77,6 +78,7 @@ import io.holdfast.replication.site.NodeStatus;
 import io.holdfast.replication.site.SiteAckSender;
 import io.holdfast.replication.site.SiteService;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.RecordEvent;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Json;
@@ -222,6 +224,7 @@ final class NodeServer implements AutoCloseable {
                                     }
                                 }));
         Fan events = new Fan();
+        events.to(new RecordLog(clock));
         events.to(
                 new RaftEvents() {
                     @Override
@@ -510,7 +513,7 @@ final class NodeServer implements AutoCloseable {
                         rehearsals,
                         garbage,
                         certificates,
-                        endpoint -> RestClient.of(pool, tls, endpoint),
+                        endpoint -> RestClient.of(pool, tls, endpoint).api(),
                         clock,
                         new SecureRandom());
         scheduler.startsWith(api::startScheduled);
@@ -870,6 +873,12 @@ final class NodeServer implements AutoCloseable {
         @Override
         public void applied(UUID lineage, long term, long index, ClusterState state) {
             all().forEach(t -> t.applied(lineage, term, index, state));
+        }
+
+        @Override
+        public void changed(
+                UUID lineage, ClusterState state, long timeMicros, List<RecordEvent> events) {
+            all().forEach(t -> t.changed(lineage, state, timeMicros, events));
         }
 
         @Override

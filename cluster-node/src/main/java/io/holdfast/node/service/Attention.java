@@ -120,6 +120,18 @@ public final class Attention {
                             mbr.get().nodes(site.peer()).stream().map(NodeAddress::id).toList(),
                             !state.isSeeded()));
         }
+        Site active = controller.epoch().site();
+        boolean beside = role == SiteRole.STANDBY || role == SiteRole.WITNESS;
+        if (beside && active != site) {
+            watch.silentSince(active)
+                    .ifPresent(since ->
+                            facts.add(
+                                    new Fact.ActiveSilent(
+                                            active,
+                                            since,
+                                            state.autoFailover()
+                                                    && !mbr.get().nodes(Site.WITNESS).isEmpty())));
+        }
         if (controller.state().mayCommand() && state.repl().mode() != ReplState.Mode.SYNC) {
             RpoAtRisk risk = acks.atRisk();
             facts.add(

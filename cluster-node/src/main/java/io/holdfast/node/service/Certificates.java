@@ -14,7 +14,6 @@ import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.Revocation;
 import io.holdfast.agent.tls.RevocationList;
 import io.holdfast.agent.tls.TlsMaterial;
-import io.holdfast.agent.wire.Errors;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.CertificateView;
@@ -24,6 +23,7 @@ import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.AgentIssuer;
 import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.RecordedKey;
+import io.holdfast.node.jobs.AgentWords;
 import io.holdfast.replication.site.MachineReport;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
@@ -216,9 +216,11 @@ public final class Certificates implements AutoCloseable {
                 dialling.release();
             }
         } catch (StatusRuntimeException e) {
-            next = silent(last, "the agent did not answer: " + Errors.of(e).getMessage());
-        } catch (ApiException | CertificateException | FormatException e) {
+            next = silent(last, String.valueOf(AgentWords.refusal(e).getMessage()));
+        } catch (ApiException e) {
             next = silent(last, String.valueOf(e.getMessage()));
+        } catch (CertificateException | FormatException e) {
+            next = silent(last, "Its agent shows no certificate that can be read");
         } catch (InterruptedException e) {
             return;
         }
@@ -261,14 +263,24 @@ public final class Certificates implements AutoCloseable {
             if (!more.build().equals(TellRequest.getDefaultInstance())) {
                 reply = agent.tell(more.build());
             }
+            boolean good = isOf(client, CertificateService.read(reply.getChainList()));
             return new Seen(
-                    CertificateService.read(reply.getChainList()),
+                    good ? CertificateService.read(reply.getChainList()) : List.of(),
                     told,
                     false,
                     System.nanoTime() + config.certificates().every().toNanos(),
-                    null);
+                    good ? null : "Its agent shows a certificate that is not good here");
         } finally {
             channel.shutdownNow();
+        }
+    }
+
+    /** Whether this cluster has certified a client's agent so: it could show any other. */
+    private boolean isOf(Resource client, List<X509Certificate> chain) {
+        try {
+            return !chain.isEmpty() && tls.judge(chain).subject().equals("agent/" + client.id());
+        } catch (CertificateException e) {
+            return false;
         }
     }
 
@@ -459,6 +471,11 @@ public final class Certificates implements AutoCloseable {
                     null);
         }
         X509Certificate leaf = last.chain().get(0);
+        try {
+            tls.revocations().check(leaf);
+        } catch (CertificateException e) {
+            return new CertificateView(subject, name, config.node(), null, false, "revoked", null);
+        }
         Instant until = leaf.getNotAfter().toInstant();
         return new CertificateView(
                 subject,

@@ -12,6 +12,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Entry;
 import io.holdfast.replication.state.Reply;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
@@ -100,6 +101,24 @@ final class Forecast {
         Set<String> stopped = new TreeSet<>(ScheduledBackups.names(before));
         stopped.removeAll(ScheduledBackups.names(after));
         return List.copyOf(stopped);
+    }
+
+    /** Sources that clients have before a change, and that are in none of theirs after it. */
+    static List<String> dropped(RecordView before, RecordView after) {
+        List<String> dropped = new ArrayList<>();
+        for (RecordView.Client client : before.clients()) {
+            after.client(client.id())
+                    .map(RecordView.Client::view)
+                    .filter(now -> !now.retired())
+                    .ifPresent(now ->
+                            client.view().sources().stream()
+                                    .filter(was ->
+                                            now.sources().stream()
+                                                    .noneMatch(s -> ClientResource.isIn(was, s)))
+                                    .map(was -> was + " of client " + now.name())
+                                    .forEach(dropped::add));
+        }
+        return dropped;
     }
 
     /** Endpoints in use that DR can dial before a change, and not after it. */

@@ -186,6 +186,7 @@ final class ResourceService {
                         : List.of(),
                 Forecast.stopped(before, after),
                 Forecast.unreachable(before, after),
+                Forecast.dropped(before, after),
                 Forecast.locked(before, after));
     }
 

@@ -193,6 +193,11 @@ public final class Status {
         if (behind && state.repl().mode() != ReplState.Mode.SYNC) {
             oldest = Math.min(oldest, Math.max(1, state.repl().sinceMicros()));
         }
+        Site active = controller().epoch().site();
+        if (active != site && !controller().serves()) {
+            // What it has done since may never have come here.
+            oldest = Math.min(oldest, watch.silentSince(active).orElse(oldest));
+        }
         return Math.max(0, (now - oldest) / 1e6);
     }
 

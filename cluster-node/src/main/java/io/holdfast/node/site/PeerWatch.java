@@ -201,6 +201,14 @@ public final class PeerWatch implements SitePorts.Sightings {
                 .max(Long::compare);
     }
 
+    /** Since when no node of a site answers; empty while one does, or when none ever did. */
+    public Optional<Long> silentSince(Site where) {
+        List<Seen> nodes = of(where);
+        return nodes.stream().anyMatch(Seen::reachable)
+                ? Optional.empty()
+                : nodes.stream().map(Seen::atMicros).filter(at -> at > 0).max(Long::compare);
+    }
+
     public void close() {
         callers.shutdownNow();
     }

@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Keeps this node's store sound: a {@link Scrub} reads it through, and what is damaged or gone is put back
@@ -58,7 +59,16 @@ public final class StoreCare implements AutoCloseable {
         this.verifier =
                 new Verifier(
                         store, mender, () -> expected(log.state(), own, site, store.incarnation()));
-        shipping.tells(() -> sentences(scrub.report()));
+        shipping.tells(() ->
+                Stream.concat(
+                                store.failure().stream()
+                                        .map(why ->
+                                                "takes nothing more, as writing has failed ("
+                                                        + why
+                                                        + "). See to its disk, then start its"
+                                                        + " server again"),
+                                sentences(scrub.report()).stream())
+                        .toList());
     }
 
     public void start() {
@@ -75,7 +85,7 @@ public final class StoreCare implements AutoCloseable {
         if (!report.lost().isEmpty()) {
             Map.Entry<ChunkId, String> first = report.lost().entrySet().iterator().next();
             return List.of(
-                    "whole at neither site: %s%d chunks, for example %s (%s). A backup with --full"
+                    "whole at neither site: %s%d chunks, for example %s (%s). The next backup"
                                     .formatted(
                                             report.lost().size() < Scrub.MAX_TOLD
                                                     ? ""
@@ -83,7 +93,7 @@ public final class StoreCare implements AutoCloseable {
                                             report.lost().size(),
                                             first.getKey(),
                                             first.getValue())
-                            + " of each client stores again what is still there");
+                            + " of each client stores again what its sources still have");
         }
         return report.isHurt()
                 ? List.of(

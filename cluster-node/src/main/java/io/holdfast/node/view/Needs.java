@@ -32,6 +32,9 @@ public final class Needs {
     /** A node that is started again is back before. */
     static final Duration SILENT = Duration.ofMinutes(1);
 
+    /** Longer than the active site is silent when the line between the sites hiccups. */
+    static final Duration ABSENT = Duration.ofSeconds(10);
+
     /** A long first backup may hold up deletion for so long. */
     static final Duration KEPT = Duration.ofDays(3);
 
@@ -70,6 +73,14 @@ public final class Needs {
          * @param isNew whether the cluster has never begun: then there is nothing to go on with alone
          */
         record Waits(Site site, List<String> others, boolean isNew) implements Fact {}
+
+        /**
+         * The active site, of which no node answers this one, of another site.
+         *
+         * @param sinceMicros when one did last
+         * @param automatic whether a takeover comes by itself, if a witness finds the same
+         */
+        record ActiveSilent(Site active, long sinceMicros, boolean automatic) implements Fact {}
 
         /**
          * Changes and data that are at the active site only.
@@ -114,6 +125,15 @@ public final class Needs {
                 boolean tooSlow)
                 implements Fact {}
 
+        /**
+         * A client whose restore takes longer than its policy allows.
+         *
+         * @param takes how long
+         * @param atMicros when the restore began that has measured it
+         */
+        record Rto(String client, String group, Duration target, Duration takes, long atMicros)
+                implements Fact {}
+
         /** Damage in the stores of a site, in words. */
         record Damage(Site site, String what) implements Fact {}
 
@@ -155,6 +175,16 @@ public final class Needs {
                 Optional<Long> openMicros)
                 implements Fact {}
 
+        /** A client with backups that are dated in the future; the newest of them began then. */
+        record OfFuture(String client, long beganMicros) implements Fact {}
+
+        /**
+         * A client that its schedule would have backed up since, if the active site could reach it.
+         *
+         * @param goodMicros when its newest good backup began; 0 for never
+         */
+        record Suspended(String client, long goodMicros, Site active) implements Fact {}
+
         /**
          * A client whose newest backup is not good: it failed, or a source is missing in it.
          *
@@ -192,6 +222,7 @@ public final class Needs {
         for (Fact fact : facts) {
             switch (fact) {
                 case Fact.Waits f -> needs.add(waits(f));
+                case Fact.ActiveSilent f -> activeSilent(f, nowMicros).ifPresent(needs::add);
                 case Fact.AtRisk f -> needs.add(atRisk(f));
                 case Fact.Fenced f ->
                         needs.add(
@@ -245,7 +276,7 @@ public final class Needs {
                                         "damage",
                                         "store of site " + f.site().word(),
                                         "Store of site " + f.site().word() + ": " + f.what(),
-                                        "holdfast storage list"));
+                                        "holdfast verify"));
                 case Fact.SetAside f ->
                         needs.add(
                                 new Need(
@@ -259,9 +290,12 @@ public final class Needs {
                 case Fact.Clocks f -> needs.addAll(clocks(f));
                 case Fact.Certificate f -> needs.add(certificate(f.ending(), nowMicros));
                 case Fact.Backup f -> backup(f).ifPresent(needs::add);
+                case Fact.OfFuture f -> needs.add(ofFuture(f));
+                case Fact.Suspended f -> needs.add(suspended(f));
                 case Fact.NotGood f -> needs.add(notGood(f));
                 case Fact.LeftOut f -> needs.add(leftOut(f));
                 case Fact.Rpo f -> needs.add(rpo(f));
+                case Fact.Rto f -> needs.add(rto(f));
                 case Fact.Kept f -> kept(f, nowMicros).ifPresent(needs::add);
                 case Fact.Alarm f -> alarm(f, nowMicros).ifPresent(needs::add);
             }
@@ -293,6 +327,28 @@ public final class Needs {
                         + " that the other site has not taken over. Start one of them; only when"
                         + " that site is lost, go on alone",
                 "holdfast failover --site " + site);
+    }
+
+    private static Optional<Need> activeSilent(Fact.ActiveSilent f, long nowMicros) {
+        if (nowMicros - f.sinceMicros() < micros(ABSENT)) {
+            return Optional.empty();
+        }
+        String site = f.active().word();
+        return Optional.of(
+                new Need(
+                        "active-silent",
+                        "site " + site,
+                        "Site "
+                                + site
+                                + ", which is active, does not answer since "
+                                + time(f.sinceMicros())
+                                + ": what it has done since is not known here, and perhaps nobody"
+                                + " is backed up. Start it again; if it is lost, take over"
+                                + (f.automatic()
+                                        ? " (which happens by itself as soon as the witness finds"
+                                                + " the same)"
+                                        : ""),
+                        "holdfast failover"));
     }
 
     private static Need atRisk(Fact.AtRisk f) {
@@ -345,7 +401,8 @@ public final class Needs {
         // Two gigabytes, but of a small disk a tenth, and of a large one a hundredth.
         long low =
                 Math.max(disk.totalBytes() / 100, Math.min(2_000_000_000L, disk.totalBytes() / 10));
-        boolean isLow = disk.freeBytes() < low;
+        // A fifth more: the store refuses clients before that is reached.
+        boolean isLow = disk.freeBytes() < low + low / 5;
         boolean fills = disk.fullMicros() != 0 && disk.fullMicros() - nowMicros < micros(FULL);
         if (!isLow && !fills) {
             return Optional.empty();
@@ -470,6 +527,31 @@ public final class Needs {
                                         .orElse("holdfast backup " + f.client())));
     }
 
+    private static Need ofFuture(Fact.OfFuture f) {
+        return new Need(
+                "future-backup",
+                "client " + f.client(),
+                "Client "
+                        + f.client()
+                        + " has a backup of "
+                        + time(f.beganMicros())
+                        + ", which is yet to come: a clock was wrong when it was made. It stands for no"
+                        + " newer one; let it expire when there is another",
+                "holdfast pieces --client " + f.client());
+    }
+
+    private static Need suspended(Fact.Suspended f) {
+        return new Need(
+                "suspended",
+                "client " + f.client(),
+                hasNone(f.client(), f.goodMicros())
+                        + ", and gets none while site "
+                        + f.active().word()
+                        + " is active: it has no address there. Give it one (--dr-address), or go"
+                        + " home",
+                "holdfast switchover --to " + f.active().peer().word());
+    }
+
     private static Need notGood(Fact.NotGood f) {
         return new Need(
                 "failed-backup",
@@ -522,6 +604,24 @@ public final class Needs {
                                         + ", so that cannot be held: allow more, or back up less"
                                 : ""),
                 "holdfast jobs --client " + f.client());
+    }
+
+    private static Need rto(Fact.Rto f) {
+        return new Need(
+                "rto",
+                "client " + f.client(),
+                "A restore of client "
+                        + f.client()
+                        + " would take "
+                        + span(micros(f.takes()))
+                        + ", as the one of "
+                        + time(f.atMicros())
+                        + " shows; the policy of group "
+                        + f.group()
+                        + " allows "
+                        + TimeSpan.of(f.target())
+                        + ". Allow more, or make several clients of it",
+                "holdfast client show " + f.client());
     }
 
     private static Optional<Need> kept(Fact.Kept f, long nowMicros) {

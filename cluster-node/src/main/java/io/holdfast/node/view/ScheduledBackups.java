@@ -4,6 +4,7 @@ import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.RecoveryPoint;
+import io.holdfast.node.jobs.RecoveryTime;
 import io.holdfast.node.jobs.Scheduler;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
@@ -14,6 +15,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.ScheduleResource;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.TimeSpan;
 import io.holdfast.standard.Uuid7;
 import java.time.Instant;
@@ -36,7 +38,7 @@ import java.util.stream.Collectors;
 public final class ScheduledBackups {
     private ScheduledBackups() {}
 
-    /** Of each client whose backups go on at the active site and whose schedule has started one by now. */
+    /** Of each client that is not retired. */
     public static List<Fact> facts(RecordView lookup, Instant now) {
         ClusterState state = lookup.state();
         Map<UUID, Long> open = new HashMap<>();
@@ -45,13 +47,15 @@ public final class ScheduledBackups {
                 open.merge(job.client(), job.openedMicros(), Math::max);
             }
         }
-        Map<UUID, JobRecord> newest = newest(lookup);
+        Map<UUID, JobRecord> newest = newest(lookup, now);
         List<Fact> facts = new ArrayList<>();
         Map<String, Optional<Instant>> starts = new HashMap<>();
         for (Client client : lookup.clients()) {
-            if (RecordView.unbacked(client.view(), state.epoch().site()).isPresent()) {
+            if (client.view().retired()) {
                 continue;
             }
+            Site active = state.epoch().site();
+            boolean suspended = RecordView.suspension(client.view(), active).isPresent();
             Optional<Instant> started =
                     starts.computeIfAbsent(
                                     client.view().group(),
@@ -63,9 +67,11 @@ public final class ScheduledBackups {
                                                                     Instant.EPOCH,
                                                                     now.minus(Needs.LATE))))
                             .filter(due -> micros(due) >= addedMicros(client.id()));
-            long good = state.backedMicros(client.id()).orElse(0L);
+            long good = backed(state, client.id(), now).orElse(0L);
             JobRecord last = newest.get(client.id());
-            if (started.filter(due -> micros(due) > good).isPresent()) {
+            if (suspended && started.filter(due -> micros(due) > good).isPresent()) {
+                facts.add(new Fact.Suspended(client.view().name(), good, active));
+            } else if (started.filter(due -> micros(due) > good).isPresent()) {
                 facts.add(fact(state, client, good, started.get(), open));
             } else if (last != null && !last.isGoodBackup() && last.openedMicros() > good) {
                 facts.add(
@@ -80,7 +86,12 @@ public final class ScheduledBackups {
                                 last.id().toString()));
             }
         }
-        Map<UUID, RecoveryPoint> points = RecoveryPoint.all(lookup);
+        for (Client client : lookup.clients()) {
+            state.backedMicros(client.id())
+                    .filter(at -> Moment.isToCome(at, micros(now)))
+                    .ifPresent(at -> facts.add(new Fact.OfFuture(client.view().name(), at)));
+        }
+        Map<UUID, RecoveryPoint> points = RecoveryPoint.all(lookup, micros(now));
         for (Client client : lookup.clients()) {
             RecoveryPoint point = points.get(client.id());
             if (point != null && (point.isMissed(micros(now)) || point.isTooSlow())) {
@@ -94,16 +105,42 @@ public final class ScheduledBackups {
                                 point.isTooSlow()));
             }
         }
+        Map<UUID, RecoveryTime> times = RecoveryTime.all(lookup);
+        for (Client client : lookup.clients()) {
+            Optional.ofNullable(times.get(client.id()))
+                    .filter(RecoveryTime::isMissed)
+                    .ifPresent(time ->
+                            facts.add(
+                                    new Fact.Rto(
+                                            client.view().name(),
+                                            client.view().group(),
+                                            time.target(),
+                                            time.measured().orElseThrow().takes(),
+                                            time.measured().orElseThrow().atMicros())));
+        }
         return facts;
     }
 
+    /** When the newest good backup of a client began, of those that are not dated in the future. */
+    private static Optional<Long> backed(ClusterState state, UUID client, Instant now) {
+        Optional<Long> newest = state.backedMicros(client);
+        return newest.filter(at -> Moment.isToCome(at, micros(now))).isEmpty()
+                ? newest
+                : state.jobs().stream()
+                        .filter(job -> job.client().equals(client) && job.isGoodBackup())
+                        .map(JobRecord::openedMicros)
+                        .filter(at -> !Moment.isToCome(at, micros(now)))
+                        .max(Long::compare);
+    }
+
     /** Of each client, the newest backup of its own sources that has come to an end by itself. */
-    private static Map<UUID, JobRecord> newest(RecordView lookup) {
+    private static Map<UUID, JobRecord> newest(RecordView lookup, Instant now) {
         Map<UUID, ClientResource> clients = new HashMap<>();
         lookup.clients().forEach(c -> clients.put(c.id(), c.view()));
         Map<UUID, JobRecord> newest = new HashMap<>();
         for (JobRecord job : lookup.state().jobs()) {
             if (job.kind().equals("backup")
+                    && !Moment.isToCome(job.openedMicros(), micros(now))
                     && (job.state().isComplete() || job.state() == JobState.FAILED)
                     && clients.containsKey(job.client())
                     && JobPlanner.covers(
@@ -146,8 +183,7 @@ public final class ScheduledBackups {
         for (Client client : lookup.clients()) {
             if (!client.view().retired()) {
                 long since =
-                        lookup.state()
-                                .backedMicros(client.id())
+                        backed(lookup.state(), client.id(), now)
                                 .orElseGet(() -> addedMicros(client.id()));
                 ages.put(client.view().name(), Math.max(0, (micros(now) - since) / 1e6));
             }
@@ -167,9 +203,16 @@ public final class ScheduledBackups {
 
     /** When each client was backed up last, and will be next; by name. */
     public static List<ClientView> clients(RecordView lookup, Instant now) {
-        Map<UUID, RecoveryPoint> points = RecoveryPoint.all(lookup);
+        Map<UUID, RecoveryPoint> points = RecoveryPoint.all(lookup, micros(now));
+        Map<UUID, RecoveryTime> times = RecoveryTime.all(lookup);
         return lookup.clients().stream()
-                .map(c -> client(lookup, c, Optional.ofNullable(points.get(c.id())), now))
+                .map(c ->
+                        client(
+                                lookup,
+                                c,
+                                Optional.ofNullable(points.get(c.id())),
+                                Optional.ofNullable(times.get(c.id())),
+                                now))
                 .toList();
     }
 
@@ -183,8 +226,21 @@ public final class ScheduledBackups {
                 point.isTooSlow() ? "its backups take longer than that" : null);
     }
 
+    private static ClientView.Rto rto(RecoveryTime time) {
+        Optional<RecoveryTime.Measured> measured = time.measured();
+        return new ClientView.Rto(
+                TimeSpan.of(time.target()),
+                measured.map(m -> m.takes().toMillis() / 1e3).orElse(null),
+                measured.map(m -> Moment.of(m.atMicros())).orElse(null),
+                measured.map(_ -> !time.isMissed()).orElse(null));
+    }
+
     private static ClientView client(
-            RecordView lookup, Client client, Optional<RecoveryPoint> point, Instant now) {
+            RecordView lookup,
+            Client client,
+            Optional<RecoveryPoint> point,
+            Optional<RecoveryTime> time,
+            Instant now) {
         Optional<String> unbacked =
                 RecordView.unbacked(client.view(), lookup.state().epoch().site());
         Optional<ScheduleResource> schedule = Scheduler.schedule(lookup, client);
@@ -200,10 +256,11 @@ public final class ScheduledBackups {
         return new ClientView(
                 client.id(),
                 client.view().name(),
-                lookup.state().backedMicros(client.id()).map(Moment::of).orElse(null),
+                backed(lookup.state(), client.id(), now).map(Moment::of).orElse(null),
                 next.orElse(null),
                 next.isPresent() ? null : idle,
-                point.map(p -> rpo(p, now)).orElse(null));
+                point.map(p -> rpo(p, now)).orElse(null),
+                time.map(ScheduledBackups::rto).orElse(null));
     }
 
     /** As its id says; 0 when that says nothing. */

@@ -405,6 +405,7 @@ class CommandTest {
                                         "crit", 12, Moment.of(0), Moment.of(1_000_000))),
                         List.of("crit"),
                         List.of(),
+                        List.of("/srv of client crit"),
                         List.of());
         try {
             Result r = asked("group", "set", "standard", "--schedule", "nightly2");
@@ -412,6 +413,7 @@ class CommandTest {
             assertThat(r.err())
                     .contains("! 12 backups of client crit would expire within two weeks")
                     .contains("! Client crit would be backed up no more.")
+                    .contains("! No new backup would have /srv of client crit.")
                     .contains("--yes");
             assertThat(LOCAL.asked).noneMatch(a -> a.startsWith("put "));
             assertThat(asked("group", "set", "standard", "--schedule", "nightly2", "--yes").code())
@@ -422,14 +424,14 @@ class CommandTest {
                             List.of(),
                             List.of(),
                             List.of(),
+                            List.of(),
                             List.of());
             r = asked("group", "remove", "standard", "--yes");
             assertThat(r.code()).isEqualTo(ExitCode.REFUSED);
             assertThat(r.err()).contains("group standard: No. Go on.", "Nothing was changed");
             assertThat(LOCAL.asked).noneMatch(a -> a.startsWith("delete "));
         } finally {
-            LOCAL.forecast =
-                    new ForecastView(List.of(), List.of(), List.of(), List.of(), List.of());
+            LOCAL.forecast = ForecastView.NOTHING;
         }
     }
 
@@ -933,7 +935,12 @@ class CommandTest {
         ForecastView costs = LOCAL.forecast;
         LOCAL.forecast =
                 new ForecastView(
-                        List.of(), List.of(), List.of(), List.of(), List.of("keep-35-days"));
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        List.of("keep-35-days"));
         Result asked = asked("policy", "set", "keep-35-days", "--lock", "P30D");
         LOCAL.forecast = costs;
         assertThat(asked.code()).isEqualTo(ExitCode.USAGE);

@@ -2,6 +2,7 @@ package io.holdfast.node.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.record.TestCluster;
@@ -39,12 +40,14 @@ class RecoveryPointTest {
                                         false,
                                         PolicyResource.GreenAt.LOCAL,
                                         Duration.ZERO,
-                                        Optional.of(TARGET))
+                                        Optional.of(TARGET),
+                                        Optional.empty())
                                 .toResource(new UUID(0x70, 1)));
     }
 
     private RecoveryPoint point() {
-        return Objects.requireNonNull(RecoveryPoint.all(cluster.lookup()).get(TestCluster.CRIT));
+        return Objects.requireNonNull(
+                RecoveryPoint.all(cluster.lookup(), cluster.now()).get(TestCluster.CRIT));
     }
 
     private Instant now() {
@@ -59,7 +62,7 @@ class RecoveryPointTest {
 
     @Test
     void withoutATargetThereIsNone() {
-        assertThat(RecoveryPoint.all(TestCluster.create().lookup())).isEmpty();
+        assertThat(RecoveryPoint.all(TestCluster.create().lookup(), cluster.now())).isEmpty();
     }
 
     @Test
@@ -70,6 +73,26 @@ class RecoveryPointTest {
         Duration after = Duration.of(point.dueMicros() - point.sinceMicros(), ChronoUnit.MICROS);
         assertThat(after.plus(point.takes())).isBetween(Duration.ofHours(1), TARGET);
         assertThat(point.isTooSlow()).isFalse();
+    }
+
+    /** The clock was ahead for a moment, and backups were made in that time. */
+    @Test
+    void aBackupOfTheFutureStandsForNone() {
+        cluster.complete(backup(1, Duration.ofMinutes(1)));
+        long now = cluster.now();
+        long since = point().sinceMicros();
+        cluster.pass(Duration.ofDays(40));
+        cluster.complete(backup(2, Duration.ofMinutes(1)));
+        RecoveryPoint point =
+                Objects.requireNonNull(
+                        RecoveryPoint.all(cluster.lookup(), now).get(TestCluster.CRIT));
+        assertThat(point.sinceMicros()).isEqualTo(since);
+        Instant then = Instant.EPOCH.plus(now, ChronoUnit.MICROS);
+        assertThat(Needs.of(ScheduledBackups.facts(cluster.lookup(), then), now))
+                .extracting(Need::kind)
+                .contains("future-backup");
+        assertThat(ScheduledBackups.clients(cluster.lookup(), then).getFirst().lastBackup())
+                .isEqualTo(Moment.of(since));
     }
 
     /** Somebody saves his own folder every hour. */

@@ -3,13 +3,21 @@ package io.holdfast.node.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.node.jobs.Shrinkage.How;
 import io.holdfast.node.record.TestCluster;
+import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.JobTotals;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.Site;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ShrinkageTest {
@@ -27,8 +35,10 @@ class ShrinkageTest {
     void aSourceThatLostMostOfItsFilesIsToldOf() {
         assertThat(next(1, "incremental", 0)).isEmpty();
         cluster.complete(cluster.backup(TestCluster.CRIT, 2), 200);
-        assertThat(next(3, "incremental", 0)).containsExactly(new Shrinkage("/data", 200, 0));
-        assertThat(next(4, "incremental", 99)).containsExactly(new Shrinkage("/data", 200, 99));
+        assertThat(next(3, "incremental", 0))
+                .containsExactly(new Shrinkage("/data", How.FILES, 200, 0));
+        assertThat(next(4, "incremental", 99))
+                .containsExactly(new Shrinkage("/data", How.FILES, 200, 99));
         assertThat(next(5, "incremental", 100)).isEmpty();
         assertThat(next(6, "full", 0)).as("ordered by hand").isEmpty();
     }
@@ -42,11 +52,109 @@ class ShrinkageTest {
     @Test
     void theAdviceIsOfTheSourceThatWasBackedUp() {
         JobRecord job = cluster.backup(TestCluster.CRIT, 1, "incremental");
-        Shrinkage shrunk = new Shrinkage("/data", 200, 0);
-        assertThat(shrunk.message(job, "crit", "/data"))
+        Shrinkage shrunk = new Shrinkage("/data", How.FILES, 200, 0);
+        assertThat(shrunk.message(job, crit()))
                 .endsWith("say so with: holdfast backup crit --full");
-        assertThat(shrunk.message(job, "crit", "/srv"))
+        cluster.set(TestCluster.CRIT, Map.of("sourcePath", "/srv"));
+        assertThat(shrunk.message(job, crit()))
                 .endsWith("say so with: holdfast backup crit --source /data --full");
+    }
+
+    private ClientResource crit() {
+        return cluster.lookup().client(TestCluster.CRIT).orElseThrow().view();
+    }
+
+    @Test
+    void aLargeFileThatIsGoneIsMissedAmongManySmallOnes() {
+        JobRecord first = cluster.backup(TestCluster.CRIT, 1);
+        cluster.apply(
+                new Command.JobEnded(
+                        first.id(),
+                        JobState.COMPLETE,
+                        Optional.of(JobPlanner.row(cluster.lookup(), first, 1L << 30, Map.of())),
+                        Optional.of(ChunkId.of(new byte[32])),
+                        new JobTotals(70, 0, 1L << 30, 0, 0, 0, 0),
+                        "",
+                        Optional.empty()));
+        JobRecord next = cluster.backup(TestCluster.CRIT, 2, "incremental");
+        Outcome.Builder now = Outcome.newBuilder().setFilesTotal(69);
+        assertThat(Shrinkage.of(cluster.state(), next, now.setSourceBytes(1L << 29).build()))
+                .isEmpty();
+        assertThat(Shrinkage.of(cluster.state(), next, now.setSourceBytes(5_000).build()))
+                .singleElement()
+                .satisfies(s ->
+                        assertThat(s.message(next, crit()))
+                                .startsWith("Only 5.0 kB where the last good backup had 1.1 GB"));
+    }
+
+    @Test
+    void aBackupOfNothingIsMissedHoweverSmallTheSourceWas() {
+        cluster.complete(cluster.backup(TestCluster.CRIT, 1), 3);
+        assertThat(next(2, "incremental", 1)).isEmpty();
+        assertThat(next(3, "incremental", 0))
+                .containsExactly(new Shrinkage("/data", How.FILES, 3, 0));
+        assertThat(next(4, "full", 0)).as("ordered by hand").isEmpty();
+    }
+
+    @Test
+    void aSourceThatIsBeingRestoredIsNotWhole() {
+        JobRecord job = cluster.backup(TestCluster.CRIT, 1, "incremental");
+        Outcome outcome =
+                Outcome.newBuilder()
+                        .setFilesTotal(7)
+                        .addHalfRestored("/data/a")
+                        .addHalfRestored("/elsewhere")
+                        .build();
+        assertThat(Shrinkage.of(cluster.state(), job, outcome))
+                .containsExactly(new Shrinkage("/data/a", How.HALF_RESTORED, 0, 0));
+    }
+
+    // ---------------------------------------------------------------- disks below a source
+
+    private static Outcome mounts(List<String> mounted, List<String> unmounted) {
+        return Outcome.newBuilder()
+                .setState(Outcome.State.COMPLETED)
+                .setFilesTotal(7)
+                .addAllMounted(mounted)
+                .addAllUnmounted(unmounted)
+                .build();
+    }
+
+    private JobRecord endWith(JobRecord job, Outcome outcome) {
+        return cluster.complete(
+                job, 7, Shrinkage.fields(Shrinkage.of(cluster.state(), job, outcome), outcome));
+    }
+
+    @Test
+    void aDiskThatIsNotMountedAnyMoreIsMissedUntilSomebodySaysThatItIsRight() {
+        List<String> disk = List.of("/data/db");
+        JobRecord first = cluster.backup(TestCluster.CRIT, 1);
+        assertThat(Shrinkage.mounted(cluster.state(), first)).isEmpty();
+        assertThat(endWith(first, mounts(disk, List.of())).isGoodBackup()).isTrue();
+        for (int night = 2; night < 4; night++) {
+            JobRecord next = cluster.backup(TestCluster.CRIT, night, "incremental");
+            assertThat(Shrinkage.mounted(cluster.state(), next)).isEqualTo(disk);
+            JobRecord ended = endWith(next, mounts(List.of(), disk));
+            assertThat(ended.isGoodBackup()).isFalse();
+            assertThat(ended.row().orElseThrow().optional()).containsEntry("lacks", "/data/db");
+        }
+        JobRecord meant = cluster.backup(TestCluster.CRIT, 4, "full");
+        assertThat(endWith(meant, mounts(List.of(), disk)).isGoodBackup()).isTrue();
+        assertThat(
+                        Shrinkage.mounted(
+                                cluster.state(),
+                                cluster.backup(TestCluster.CRIT, 5, "incremental")))
+                .isEmpty();
+    }
+
+    /** Its words would stand in the record for years. */
+    @Test
+    void whatAnAgentSaysOfItsDisksIsBounded() {
+        List<String> many =
+                IntStream.range(0, 5_000).mapToObj(i -> "/data/" + "x".repeat(900) + i).toList();
+        JobRecord first = endWith(cluster.backup(TestCluster.CRIT, 1), mounts(many, many));
+        assertThat(first.isGoodBackup()).as("nobody had asked for these").isTrue();
+        assertThat(first.row().orElseThrow().optional().get("mounted").length()).isLessThan(5_000);
     }
 
     // ---------------------------------------------------------------- several sources
@@ -87,7 +195,7 @@ class ShrinkageTest {
         assertThat(end(ofBoth(1, "incremental"), 1000L, 20L).isGoodBackup()).isTrue();
         JobRecord next = ofBoth(2, "incremental");
         assertThat(Shrinkage.of(cluster.state(), next, outcome(1000L, 9L)))
-                .containsExactly(new Shrinkage("/srv/b", 20, 9));
+                .containsExactly(new Shrinkage("/srv/b", How.FILES, 20, 9));
         assertThat(Shrinkage.of(cluster.state(), next, outcome(600L, 10L))).isEmpty();
         assertThat(end(next, 1000L, 0L).isGoodBackup()).isFalse();
         assertThat(end(ofBoth(3, "incremental"), 1000L, 0L).isGoodBackup())
@@ -109,8 +217,10 @@ class ShrinkageTest {
         JobRecord first = end(ofBoth(1, "full"), 5L, -1L);
         assertThat(first.isGoodBackup()).isFalse();
         assertThat(first.row().orElseThrow().optional()).containsEntry("lacks", "/srv/b");
-        assertThat(new Shrinkage("/srv/b", 0, -1).message(first, "crit", "/srv"))
-                .contains("/srv/b is not there, or a symlink", "holdfast client set crit --source");
+        assertThat(new Shrinkage("/srv/b", How.GONE, 0, 0).message(first, crit()))
+                .contains("/srv/b is not there, or a symlink")
+                .as("the others stay")
+                .endsWith("holdfast client set crit --source /srv/a");
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.holdfast.node.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.agent.tls.OpenConnections;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
@@ -85,7 +86,7 @@ class ConnectionsTest {
     void whoDoesNotShakeHandsMakesWayForTheNext() {
         Connections connections = new Connections((_, _, _) -> {});
         List<EmbeddedChannel> silent = new ArrayList<>();
-        for (int i = 0; i < Connections.MAX_STRANGERS + 2; i++) {
+        for (int i = 0; i < OpenConnections.STRANGERS + 2; i++) {
             SSLEngine engine = node.sslContext().createSSLEngine();
             engine.setUseClientMode(false);
             EmbeddedChannel channel = new EmbeddedChannel(new SslHandler(engine));

@@ -242,8 +242,7 @@ public final class FakeNodeApi implements NodeApi {
     }
 
     /** What the next forecast says. */
-    public volatile ForecastView forecast =
-            new ForecastView(List.of(), List.of(), List.of(), List.of(), List.of());
+    public volatile ForecastView forecast = ForecastView.NOTHING;
 
     @Override
     public ForecastView forecast(Requests.Changes changes) {
@@ -266,7 +265,8 @@ public final class FakeNodeApi implements NodeApi {
                 resources.stream()
                         .filter(r -> r.type().equals("client"))
                         .map(r ->
-                                new ClientView(r.id(), r.name(), Moment.of(0), null, "idle", null))
+                                new ClientView(
+                                        r.id(), r.name(), Moment.of(0), null, "idle", null, null))
                         .toList());
     }
 

@@ -12,6 +12,7 @@ import io.holdfast.node.api.HoldView;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Level;
 import io.holdfast.node.api.MoveView;
+import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
@@ -44,7 +45,7 @@ class RestTest {
     private static final FakeNodeApi NODE = new FakeNodeApi("l1", "ACTIVE", true);
     private static final List<String> ALARMS = new CopyOnWriteArrayList<>();
     private static RestServer server;
-    private static RestClient operator;
+    private static NodeApi operator;
 
     @BeforeAll
     static void start() throws IOException {
@@ -73,8 +74,9 @@ class RestTest {
         NODE.steps = List::of;
     }
 
-    private static RestClient client(TlsMaterial tls) {
-        return RestClient.of(RestClient.pool(tls), tls, Endpoint.of("127.0.0.1", server.port()));
+    private static NodeApi client(TlsMaterial tls) {
+        return RestClient.of(RestClient.pool(tls), tls, Endpoint.of("127.0.0.1", server.port()))
+                .api();
     }
 
     private static HttpResponse<String> raw(String method, String path, String body)
@@ -346,8 +348,8 @@ class RestTest {
         try (ServerSocket socket = new ServerSocket(0)) {
             free = socket.getLocalPort();
         }
-        RestClient nobody =
-                RestClient.of(RestClient.pool(tls), tls, Endpoint.of("127.0.0.1", free));
+        NodeApi nobody =
+                RestClient.of(RestClient.pool(tls), tls, Endpoint.of("127.0.0.1", free)).api();
         Requests.Backup backup = new Requests.Backup("c", null, "full", null);
         assertThat(
                         catchThrowableOfType(ApiException.class, () -> nobody.startBackup(backup))
@@ -373,11 +375,12 @@ class RestTest {
                             }
                         }
                     });
-            RestClient lost =
+            NodeApi lost =
                     RestClient.of(
-                            RestClient.pool(tls),
-                            tls,
-                            Endpoint.of("127.0.0.1", socket.getLocalPort()));
+                                    RestClient.pool(tls),
+                                    tls,
+                                    Endpoint.of("127.0.0.1", socket.getLocalPort()))
+                            .api();
             Requests.Backup backup = new Requests.Backup("c", null, "full", null);
             assertThat(
                             catchThrowableOfType(ApiException.class, () -> lost.startBackup(backup))

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.standard.Endpoint;
@@ -63,8 +64,8 @@ class SignedRequestTest {
         LEADER.problem = null;
     }
 
-    private static RestClient client(HttpClient pool, TlsMaterial tls, RestServer server) {
-        return RestClient.of(pool, tls, Endpoint.of("127.0.0.1", server.port()));
+    private static NodeApi client(HttpClient pool, TlsMaterial tls, RestServer server) {
+        return RestClient.of(pool, tls, Endpoint.of("127.0.0.1", server.port())).api();
     }
 
     private static HttpResponse<String> send(
@@ -109,7 +110,7 @@ class SignedRequestTest {
     @Test
     void whatAnOperatorSignedIsSentOnAndCarriesItsName() {
         try (HttpClient http = TestPki.patient(ADA)) {
-            RestClient asked = client(http, ADA, d1);
+            NodeApi asked = client(http, ADA, d1);
             asked.expire(new Requests.Expire(List.of(FakeNodeApi.PIECE), null, "old"));
             asked.deleteResource(new UUID(1, 2));
             asked.collect();
@@ -151,7 +152,7 @@ class SignedRequestTest {
 
     @Test
     void aNodeKeepsTheReportsOfItsOwnRehearsalsAlone() {
-        RestClient node = client(pool, D1, l1);
+        NodeApi node = client(pool, D1, l1);
         ResourceView report = resource("rehearsal", "2026-12-17T19:00:00Z d1");
         assertThat(node.putResource(report).result().name()).isEqualTo(report.name());
         for (ResourceView other :

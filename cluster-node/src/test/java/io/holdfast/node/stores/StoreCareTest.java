@@ -63,6 +63,6 @@ class StoreCareTest {
                                 new Scrub.Report(Instant.EPOCH, 0, 1, 0, Map.of(id, "damaged"))))
                 .singleElement()
                 .asString()
-                .contains("neither site", id.toString(), "--full");
+                .contains("neither site", id.toString(), "The next backup");
     }
 }

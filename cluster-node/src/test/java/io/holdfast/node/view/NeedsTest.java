@@ -242,6 +242,22 @@ class NeedsTest {
     }
 
     @Test
+    void theOtherSiteSaysWhenTheActiveOneIsSilentAndHowToTakeOver() {
+        long before = at("2026-03-04T11:59:45Z");
+        Need silent = need(new Fact.ActiveSilent(Site.LOCAL, before, false));
+        assertThat(silent.what())
+                .startsWith(
+                        "Site local, which is active, does not answer since 2026-03-04T11:59:45Z")
+                .endsWith("if it is lost, take over");
+        assertThat(silent.next()).isEqualTo("holdfast failover");
+        assertThat(need(new Fact.ActiveSilent(Site.LOCAL, before, true)).what())
+                .contains("by itself");
+        assertThat(needs(new Fact.ActiveSilent(Site.LOCAL, at("2026-03-04T11:59:55Z"), false)))
+                .as("the line hiccups")
+                .isEmpty();
+    }
+
+    @Test
     void theReadmeShowsWhatStatusPrints() throws IOException {
         List<String> readme = Files.readAllLines(Path.of("../README.md"));
         List<Need> needs =

@@ -116,10 +116,10 @@ class ScheduledBackupsTest {
     }
 
     @Test
-    void whoIsNotBackedUpNowMissesNothing() {
+    void whoCannotBeReachedAtDrIsToldWhenItsScheduleWouldHaveStartedOne() {
         assertThat(kinds(cluster.failover(new Epoch(2, Site.DR)), DUE.plus(1, ChronoUnit.HOURS)))
                 .as("noncrit has no DR address")
-                .containsExactly("missed-backup of client crit");
+                .containsExactly("missed-backup of client crit", "suspended of client noncrit");
     }
 
     @Test

@@ -42,6 +42,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -105,6 +106,7 @@ public final class BackupJob {
      * @param incremental whether unchanged files may be taken from the cache
      * @param sources paths below {@code source}, to which the backup keeps; empty for all of it
      * @param rules what is left out
+     * @param mounted folders on which a disk was mounted at the last backup, as {@link Result#mounted} told them
      * @param cacheFolder where file caches are kept; it must exist
      * @param workers threads that read; each holds about 20 MB
      */
@@ -118,11 +120,13 @@ public final class BackupJob {
             Chunking chunking,
             List<String> sources,
             FileScanner.Rules rules,
+            List<String> mounted,
             Path cacheFolder,
             int workers) {
-        /** Copies the list. */
+        /** Copies the lists. */
         public Spec {
             sources = List.copyOf(sources);
+            mounted = List.copyOf(mounted);
         }
     }
 
@@ -132,6 +136,9 @@ public final class BackupJob {
      * @param sourceFiles of several sources: how many files each has, in the order of {@link Spec#sources}; -1 of
      *     one that is not there or a symlink, -2 of an empty folder
      * @param leftOut files and folders that could not be read, or kept
+     * @param mounted folders on which a disk is mounted, as absolute paths for people
+     * @param unmounted those of {@link Spec#mounted} that are folders like any other now
+     * @param halfRestored folders with what a restore leaves that is not done, likewise
      */
     public record Result(
             ChunkId pieceHeader,
@@ -142,6 +149,9 @@ public final class BackupJob {
             List<Long> sourceFiles,
             long leftOut,
             int warnings,
+            List<String> mounted,
+            List<String> unmounted,
+            List<String> halfRestored,
             UUID incarnation) {}
 
     /** The job cannot be done; the message says what, to which thing, what next. */
@@ -398,6 +408,8 @@ public final class BackupJob {
             List<KnownChunk> chunks,
             boolean cacheable) {}
 
+    private static final int MOST_HALF_RESTORED = 20;
+
     private record InodeKey(long device, long inode) {}
 
     /** One walk of the tree. */
@@ -429,6 +441,13 @@ public final class BackupJob {
 
         private final Set<Integer> emptySources = ConcurrentHashMap.newKeySet();
         private final Set<Integer> linkedSources = ConcurrentHashMap.newKeySet();
+
+        private final Mounts mounts = new Mounts(spec.source(), spec.mounted());
+
+        private final Set<String> halfRestored = new ConcurrentSkipListSet<>();
+
+        /** Whether a disk is mounted on the source itself. */
+        private boolean sourceIsMounted;
 
         private final LongAdder unchangedCount = new LongAdder();
         private final LongAdder excludedCount = new LongAdder();
@@ -468,6 +487,7 @@ public final class BackupJob {
             byte[] path = PathBytes.of(source);
             FileScanner.Stat stat = scanner.stat(Posix.AT_FDCWD, path);
             boolean folder = stat.type() == ManifestEntry.Type.DIRECTORY;
+            sourceIsMounted = folder && isMounted(stat, path);
             sourceFolder =
                     folder
                             ? openSource(path, Posix.O_DIRECTORY)
@@ -508,6 +528,20 @@ public final class BackupJob {
             } finally {
                 workers.forEach(Worker::close);
                 Posix.close(sourceFolder);
+            }
+        }
+
+        private boolean isMounted(FileScanner.Stat folder, byte[] path) {
+            byte[] above = TargetFolders.parent(path);
+            try {
+                return scanner.stat(
+                                        Posix.AT_FDCWD,
+                                        above.length == 0 ? TargetFolders.utf8("/") : above)
+                                .device()
+                        != folder.device();
+            } catch (IOException e) {
+                return false; // nobody may look there; what is in the folder can be read all the
+                // same
             }
         }
 
@@ -572,6 +606,9 @@ public final class BackupJob {
                             countedSources(),
                             monitor.leftOut(),
                             monitor.warnings(),
+                            mounts.now(),
+                            mounts.missing(),
+                            List.copyOf(halfRestored),
                             storage.incarnation()));
         }
 
@@ -767,6 +804,17 @@ public final class BackupJob {
                     emptySources.add(sources.indexOf(path));
                     monitor.warning(path, "this source is an empty folder: is it not mounted?");
                 }
+                Folder above = folder.parent;
+                boolean mounted =
+                        above == null
+                                ? sourceIsMounted
+                                : above.stat.device() != folder.stat.device();
+                if (sources.wants(path) && mounts.look(path, mounted, found.isEmpty())) {
+                    monitor.warning(
+                            path,
+                            "a disk was mounted here at the last backup, and none is now: what is on"
+                                    + " it is not in this backup");
+                }
                 if (folder.parent != null
                         && !sources.leadsTo(path)
                         && found.stream().anyMatch(FileScanner::isCacheTag)
@@ -823,6 +871,16 @@ public final class BackupJob {
                     throws IOException {
                 byte[] relative = PathBytes.join(path, name);
                 if (!sources.wants(relative) && !sources.leadsTo(relative)) {
+                    return;
+                }
+                if (Leftovers.isOne(name)) {
+                    monitor.warning(
+                            relative,
+                            "left out: a restore into this folder was interrupted, or still goes on, and"
+                                    + " what is around it may not be whole");
+                    if (halfRestored.size() < MOST_HALF_RESTORED) {
+                        halfRestored.add(mounts.absolute(path));
+                    }
                     return;
                 }
                 if (scanner.excludesAnything()

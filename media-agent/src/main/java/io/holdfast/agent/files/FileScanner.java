@@ -5,12 +5,10 @@ import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Timestamp;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.PathMatcher;
 import java.security.Principal;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,6 +20,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  *       *.tmp}. One with a slash matches the path below the source, from its start when it begins
  *       with a slash: {@code /var/cache}, {@code build/*.o}. What is below an excluded folder is
  *       excluded too, and no pattern takes it in again. Otherwise the last pattern that fits decides, and one that begins with {@code !} takes
- *       in again what those before it leave out. The syntax is that of {@link java.nio.file.FileSystem#getPathMatcher} (glob).
+ *       in again what those before it leave out. The syntax is that of {@link Glob}.
  *   <li>Extended attributes of users ({@code user.*}), access control lists, capabilities, and
  *       {@code trusted.*} as root. Not those that belong to the machine ({@code security.selinux},
  *       {@code security.ima}).
@@ -84,7 +83,7 @@ public final class FileScanner {
             TargetFolders.utf8("Signature: 8a477f597d28d172789f06886806bc55");
 
     private final Rules rules;
-    private final List<Pattern> patterns = new ArrayList<>();
+    private final List<Rule> patterns = new ArrayList<>();
     private final Map<Integer, String> users = new ConcurrentHashMap<>();
     private final Map<Integer, String> groups = new ConcurrentHashMap<>();
 
@@ -117,11 +116,9 @@ public final class FileScanner {
      * @param ofFolders whether it fits folders alone
      * @param out whether it leaves out what fits; else that is taken in again
      */
-    private record Pattern(
-            List<PathMatcher> globs, boolean ofName, boolean ofFolders, boolean out) {
+    private record Rule(Pattern glob, boolean ofName, boolean ofFolders, boolean out) {
         boolean fits(Path relative) {
-            Path compared = ofName ? relative.getFileName() : relative;
-            return globs.stream().anyMatch(glob -> glob.matches(compared));
+            return glob.matcher((ofName ? relative.getFileName() : relative).toString()).matches();
         }
     }
 
@@ -141,7 +138,7 @@ public final class FileScanner {
             }
             try {
                 boolean ofName = trimmed.indexOf('/') < 0;
-                patterns.add(new Pattern(matchers(trimmed), ofName, pattern.endsWith("/"), out));
+                patterns.add(new Rule(glob(trimmed), ofName, pattern.endsWith("/"), out));
             } catch (PatternSyntaxException e) {
                 throw new IllegalArgumentException(
                         "exclude pattern '" + pattern + "' is not a glob: " + e.getDescription(),
@@ -150,17 +147,11 @@ public final class FileScanner {
         }
     }
 
-    private static List<PathMatcher> matchers(String pattern) {
+    private static Pattern glob(String pattern) {
         if (pattern.startsWith("/")) {
-            return List.of(matcher(pattern.substring(1)));
+            return Glob.compile(pattern.substring(1));
         }
-        return pattern.indexOf('/') < 0
-                ? List.of(matcher(pattern))
-                : List.of(matcher(pattern), matcher("**/" + pattern));
-    }
-
-    private static PathMatcher matcher(String glob) {
-        return FileSystems.getDefault().getPathMatcher("glob:" + glob);
+        return Glob.compile(pattern.indexOf('/') < 0 ? pattern : "**/" + pattern);
     }
 
     /**
@@ -267,7 +258,7 @@ public final class FileScanner {
      */
     boolean excluded(Path relative, BooleanSupplier isFolder) {
         boolean out = false;
-        for (Pattern pattern : patterns) {
+        for (Rule pattern : patterns) {
             if (pattern.out() != out
                     && pattern.fits(relative)
                     && (!pattern.ofFolders() || isFolder.getAsBoolean())) {

@@ -23,6 +23,13 @@ final class Leftovers {
 
     private Leftovers() {}
 
+    /** Whether this is such a name. */
+    static boolean isOne(byte[] name) {
+        return name.length > BEFORE.length()
+                && name[0] == '.'
+                && NAME.matcher(new String(name, StandardCharsets.ISO_8859_1)).matches();
+    }
+
     /** A name for something that is not whole yet. */
     static byte[] name(UUID job, long number) {
         return TargetFolders.utf8(BEFORE + job + "-" + number);
@@ -42,7 +49,7 @@ final class Leftovers {
     /** @param deep whether folders are emptied; there is one in another at most */
     static void remove(int folder, byte[] path, Instant before, boolean deep) throws Posix.Failure {
         for (byte[] name : Posix.list(folder, path)) {
-            if (!NAME.matcher(new String(name, StandardCharsets.ISO_8859_1)).matches()) {
+            if (!isOne(name)) {
                 continue;
             }
             try {

@@ -25,7 +25,8 @@ record Start(ManifestEntry top, Include include) {
             throw new BackupJob.Failed(
                     spec.from()
                             + " is not in the piece; nothing was restored. See what is, with:"
-                            + " holdfast ls PIECE");
+                            + " holdfast ls PIECE, and which backups have it: holdfast versions"
+                            + " CLIENT:PATH");
         }
         ManifestEntry last = steps.getLast();
         if (last.type() == ManifestEntry.Type.DIRECTORY) {

@@ -126,7 +126,7 @@ public final class GrpcTls {
                         .trustManager(tls.clusterTrustManager(GrpcTls::unknownAuthority))
                         .clientAuth(ClientAuth.REQUIRE);
         NettyServerBuilder builder =
-                NettyServerBuilder.forAddress(addresses.get(0))
+                ServerLoops.in(NettyServerBuilder.forAddress(addresses.get(0)))
                         .protocolNegotiator(
                                 BoundedNegotiator.ofServer(
                                         build(ssl),

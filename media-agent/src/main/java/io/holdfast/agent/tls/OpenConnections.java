@@ -23,7 +23,9 @@ import org.slf4j.LoggerFactory;
  * that an honest peer gets in also while somebody floods the port. Thread-safe.
  */
 public final class OpenConnections {
-    static final int STRANGERS = 512;
+    /** Connections of one server that have not finished the handshake. */
+    public static final int STRANGERS = 512;
+
     static final int OF_AGENT = PeerInterceptor.AGENT_CALLS;
     static final int OF_MEMBER = 256;
 

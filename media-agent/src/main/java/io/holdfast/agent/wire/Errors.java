@@ -109,7 +109,7 @@ public final class Errors {
                     status(
                             ErrorDetail.Code.CORRUPT,
                             messageOf(e),
-                            "Repair it from the other site's storage",
+                            "Put back what the other site has whole: holdfast verify --heal",
                             null);
             default -> {
                 log.warn("A handler failed in a way that its caller will read as unknown", thrown);

@@ -29,6 +29,7 @@ final class Jobs {
     InstantSource clock = AHEAD;
     long epoch = 0x101;
     List<String> sources = List.of();
+    List<String> mounted = List.of();
     FileScanner.Rules rules = FileScanner.Rules.of(List.of());
 
     Jobs(Path cache) {
@@ -70,6 +71,7 @@ final class Jobs {
                                 Chunking.DEFAULT,
                                 sources,
                                 rules,
+                                mounted,
                                 cache,
                                 3),
                         keys,

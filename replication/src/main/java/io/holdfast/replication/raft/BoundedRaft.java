@@ -40,7 +40,9 @@ final class BoundedRaft implements ProtocolNegotiator {
                         connections.met(
                                 channel.remoteAddress(),
                                 () -> {
-                                    var _ = channel.close();
+                                    // Not channel.close(): that asks TLS, which waits.
+                                    ChannelHandlerContext first = channel.pipeline().firstContext();
+                                    var _ = first == null ? channel.close() : first.close();
                                 });
                 var _ = channel.closeFuture().addListener(_ -> met.closed());
                 channel.pipeline().addFirst(new FirstBytes(met));

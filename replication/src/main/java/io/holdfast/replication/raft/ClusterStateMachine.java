@@ -210,7 +210,10 @@ final class ClusterStateMachine extends BaseStateMachine {
         try {
             Entry entry = Entry.parse(ours(logged.getStateMachineLogEntry().getLogData()));
             Applied done = applied.state().apply(entry, logged.getIndex(), planting);
-            advance(done.state(), logged.getTerm(), logged.getIndex());
+            boolean isNew = advance(done.state(), logged.getTerm(), logged.getIndex());
+            if (isNew && !done.events().isEmpty()) {
+                host.changed(lineage, done.state(), entry.timeMicros(), done.events());
+            }
             return CompletableFuture.completedFuture(
                     Message.valueOf(
                             theirs(
@@ -237,16 +240,17 @@ final class ClusterStateMachine extends BaseStateMachine {
     /** Entries of Raft itself count, too. */
     @Override
     public void notifyTermIndexUpdated(long term, long index) {
-        advance(applied.state(), term, index);
+        boolean _ = advance(applied.state(), term, index);
     }
 
-    private void advance(ClusterState state, long term, long index) {
+    /** @return whether it was not known to be applied */
+    private boolean advance(ClusterState state, long term, long index) {
         View next = new View(state, term, index);
         applied = next;
         updateLastAppliedTermIndex(term, index);
         synchronized (lock) {
             if (index <= view.index()) {
-                return;
+                return false;
             }
             view = next;
             AppliedMark open = mark;
@@ -254,6 +258,7 @@ final class ClusterStateMachine extends BaseStateMachine {
                 open.write(term, index);
             }
             host.applied(lineage, next);
+            return true;
         }
     }
 

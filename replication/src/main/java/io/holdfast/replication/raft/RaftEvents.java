@@ -1,6 +1,8 @@
 package io.holdfast.replication.raft;
 
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.RecordEvent;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -14,6 +16,16 @@ public interface RaftEvents {
      * index of a snapshot that was installed: the index may jump.
      */
     default void applied(UUID lineage, long term, long index, ClusterState state) {}
+
+    /**
+     * What one entry has changed; after {@link #applied}. Not told of what an installed snapshot or a seed brings.
+     * After a start, the newest entries are applied once more, and told of again.
+     *
+     * @param state after the entry
+     * @param timeMicros leader's time of the entry, epoch microseconds
+     */
+    default void changed(
+            UUID lineage, ClusterState state, long timeMicros, List<RecordEvent> events) {}
 
     /** Somebody leads now, or (empty) nobody does as far as this node knows. */
     default void leaderChanged(UUID lineage, Optional<String> nodeId, long term) {}

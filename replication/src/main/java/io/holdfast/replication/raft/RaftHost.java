@@ -7,6 +7,7 @@ import io.holdfast.replication.raft.ClusterStateMachine.View;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Entry;
+import io.holdfast.replication.state.RecordEvent;
 import io.holdfast.replication.state.Reply;
 import io.holdfast.replication.state.Seed;
 import io.holdfast.replication.state.Tail;
@@ -189,12 +190,29 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
+    /** Ratis would stop with a name of its own for it. */
+    private void requireSpace() throws IOException {
+        long free = Files.getFileStore(folder).getUsableSpace();
+        if (free < settings.freeSpaceMinBytes()) {
+            throw new IOException(
+                    "The disk below "
+                            + folder
+                            + " has "
+                            + free / 1_000_000
+                            + " MB free, and the cluster's record needs "
+                            + settings.freeSpaceMinBytes() / 1_000_000
+                            + " MB to go on. Free some, or make the disk larger, then start this node"
+                            + " again; nothing is lost");
+        }
+    }
+
     private void open() throws IOException {
         for (String name : List.of(LINEAGES, SPECS, ARCHIVE)) {
             Files.createDirectories(folder.resolve(name));
         }
         DurableFile.syncFolder(folder);
         refuseHollowLineages();
+        requireSpace();
         requireFreeAddress();
         RaftServer started =
                 RaftServer.newBuilder()
@@ -1201,13 +1219,12 @@ public final class RaftHost implements AutoCloseable {
 
     // ------------------------------------------------------------------ events
 
-    /** Tells another listener from now on. */
-    public void addEvents(RaftEvents listener) {
-        events.add(listener);
-    }
-
     void applied(UUID lineage, View view) {
         tell(e -> e.applied(lineage, view.term(), view.index(), view.state()));
+    }
+
+    void changed(UUID lineage, ClusterState state, long timeMicros, List<RecordEvent> changes) {
+        tell(e -> e.changed(lineage, state, timeMicros, changes));
     }
 
     void leaderChanged(UUID lineage, Optional<String> node) {

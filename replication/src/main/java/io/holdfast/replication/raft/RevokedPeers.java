@@ -32,8 +32,8 @@ record RevokedPeers(TlsMaterial tls, GrpcTlsConfig config)
     @Override
     public NettyServerBuilder customize(
             NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
-        return builder.protocolNegotiator(
-                        new BoundedRaft(GrpcUtil.buildSslContextForServer(config)))
+        return RaftLoops.in(builder)
+                .protocolNegotiator(new BoundedRaft(GrpcUtil.buildSslContextForServer(config)))
                 .maxRstFramesPerWindow(GrpcTls.MAX_RESETS, GrpcTls.RESET_SECONDS)
                 .maxInboundMetadataSize(GrpcTls.MAX_HEADER_BYTES)
                 .handshakeTimeout(GrpcTls.HANDSHAKE_SECONDS, TimeUnit.SECONDS)

@@ -295,9 +295,10 @@ public final class Scrub implements AutoCloseable {
     }
 
     private void complete(ChunkId piece, Map<ChunkId, String> left) throws IOException {
-        int lacking = mender.complete(piece).size();
-        if (lacking > 0) {
-            note(piece, lacking + " frames of this piece are whole at neither site", left);
+        for (ChunkId id : mender.complete(piece)) {
+            if (!left.containsKey(id)) {
+                note(id, "of piece " + piece, left);
+            }
         }
     }
 

@@ -228,8 +228,10 @@ class ClusterStateTest {
         apply(id(500), epoch, new Command.PutResource(client(10, "crit"), Command.NEW));
         index += ClusterState.REMEMBERED_DISTANCE;
         done(new Command.AuditNote("a", "b", ""));
-        assertThat(state.operations().get(id(500))).isEmpty();
-        assertThat(state.operations().size()).isEqualTo(state.operationOrder().size()).isEqualTo(1);
+        assertThat(state.sections().journal.operations.get(id(500))).isEmpty();
+        assertThat(state.sections().journal.operations.size())
+                .isEqualTo(state.sections().journal.operationOrder.size())
+                .isEqualTo(1);
     }
 
     @Test
@@ -578,7 +580,7 @@ class ClusterStateTest {
         state = again;
         done(new Command.AuditNote("a", "more", ""));
         assertThat(state.audit()).hasSize(ClusterState.MAX_AUDIT);
-        assertThat(state.auditDropped()).isEqualTo(12);
+        assertThat(state.sections().journal.auditDropped).isEqualTo(12);
     }
 
     // ---------------------------------------------------------------- the return of a site

@@ -1,0 +1,63 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.node.api.Route;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.RecordComponent;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.StringJoiner;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call by a {@link Route}. Pure.
+ *
+ * @param method of HTTP
+ * @param path below {@code /api/v1}, with its query
+ * @param body of what changes something; null: none
+ */
+record RouteCall(String method, String path, @Nullable Object body) {
+    private static final Pattern VARIABLE = Pattern.compile("\\{(\\w+)}");
+
+    /** @param argument the only one of the method, or null */
+    static RouteCall of(Route route, @Nullable Object argument) {
+        String[] parts = route.value().split("[ ?]", 3);
+        String path =
+                VARIABLE.matcher(parts[1])
+                        .replaceAll(found ->
+                                Matcher.quoteReplacement(
+                                        String.valueOf(value(argument, found.group(1)))));
+        StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
+        if (parts.length == 3) {
+            for (String name : parts[2].split("&", -1)) {
+                Object value = value(argument, name);
+                if (value != null) {
+                    query.add(
+                            name
+                                    + "="
+                                    + URLEncoder.encode(value.toString(), StandardCharsets.UTF_8));
+                }
+            }
+        }
+        boolean isBody = argument instanceof Record && !parts[0].equals("GET");
+        return new RouteCall(parts[0], path + query, isBody ? argument : null);
+    }
+
+    /** Of a record its field, of anything else itself. */
+    private static @Nullable Object value(@Nullable Object argument, String name) {
+        if (!(argument instanceof Record)) {
+            return argument;
+        }
+        for (RecordComponent field : argument.getClass().getRecordComponents()) {
+            if (field.getName().equals(name)) {
+                try {
+                    return field.getAccessor().invoke(argument);
+                } catch (IllegalAccessException | InvocationTargetException e) {
+                    throw new IllegalStateException("a field of " + argument.getClass(), e);
+                }
+            }
+        }
+        throw new IllegalArgumentException(argument.getClass() + " has no field " + name);
+    }
+}

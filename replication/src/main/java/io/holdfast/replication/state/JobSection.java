@@ -1,0 +1,262 @@
+package io.holdfast.replication.state;
+
+import static io.holdfast.replication.state.Codec.uuid;
+
+import io.holdfast.replication.proto.cluster.v1.State;
+import io.holdfast.replication.state.Reply.Code;
+import io.holdfast.replication.state.Reply.Done;
+import io.holdfast.replication.state.Reply.Refused;
+import io.holdfast.standard.Epoch;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/** Jobs and what became of their pieces, with the Protected ledger; and of each client, when it was backed up last. */
+final class JobSection extends Section {
+    private static final int OLDEST_LOOKED_AT = 64;
+
+    PersistentMap<UUID, JobRecord> byId = PersistentMap.empty();
+
+    /** How many are kept no more. */
+    long dropped;
+
+    /** When the newest good backup of each client began, from its jobs and from {@link #backedBefore}. */
+    PersistentMap<UUID, Long> backed = PersistentMap.empty();
+
+    /** Of the clients whose newest good backup was of a job that is kept no more. */
+    private PersistentMap<UUID, Long> backedBefore = PersistentMap.empty();
+
+    JobSection(Sections all) {
+        super(all);
+    }
+
+    /** The one way by which a job is written. */
+    void put(JobRecord job) {
+        all.tell(new RecordEvent.JobChanged(byId.get(job.id()), job));
+        byId = byId.with(job.id(), job);
+    }
+
+    List<JobRecord> open() {
+        return byId.values().filter(j -> j.state() == JobState.OPEN).toList();
+    }
+
+    /** The job that is forgotten next, when there are too many; it is looked for among the oldest alone. */
+    Optional<JobRecord> nextToForget() {
+        return byId.values()
+                .limit(OLDEST_LOOKED_AT)
+                .filter(job -> job.state() != JobState.OPEN)
+                .filter(job -> !job.isUnprotectedPiece())
+                .filter(job ->
+                        !job.awaitsSuccessor() || !all.resources.byId.containsKey(job.client()))
+                .findFirst();
+    }
+
+    /** All but the jobs, of which there are many. */
+    @Override
+    void write(State.Builder b) {
+        b.setJobsDropped(dropped);
+        backedBefore.forEach(e ->
+                b.addBackedBeforeBuilder().setClient(uuid(e.getKey())).setMicros(e.getValue()));
+    }
+
+    /** After the jobs. */
+    @Override
+    void read(State p) {
+        dropped = p.getJobsDropped();
+        SortedMap<UUID, Long> before = new TreeMap<>();
+        p.getBackedBeforeList().forEach(x -> before.put(uuid(x.getClient()), x.getMicros()));
+        backed(before);
+    }
+
+    Reply opened(Command.JobOpened c, long now) {
+        UUID id = c.job().id();
+        Optional<Reply> drains = all.site.whileDraining("job " + id);
+        if (drains.isPresent()) {
+            return drains.get();
+        }
+        if (byId.containsKey(id)) {
+            return refused(Code.CONFLICT, "There is a job " + id + " already.", "Use a new id.");
+        }
+        Optional<JobRecord> before = c.continues().flatMap(byId::get);
+        if (c.continues().isPresent() && before.filter(JobRecord::awaitsSuccessor).isEmpty()) {
+            return notToContinue(c.continues().get(), before);
+        }
+        before.ifPresent(b -> put(b.continuedBy(id)));
+        put(
+                new JobRecord(
+                        c.job(),
+                        c.kind(),
+                        c.client(),
+                        c.level(),
+                        all.site.epoch,
+                        now,
+                        JobState.OPEN,
+                        0,
+                        Optional.empty(),
+                        Optional.empty(),
+                        JobTotals.NONE,
+                        "",
+                        Optional.empty(),
+                        0,
+                        false,
+                        0,
+                        c.continues(),
+                        Optional.empty()));
+        forgetOldJobs();
+        return new Done(0);
+    }
+
+    /** A job is gone on with once, whoever opens its successor, and how often. */
+    private Refused notToContinue(UUID id, Optional<JobRecord> job) {
+        if (job.isEmpty()) {
+            return noJob(id);
+        }
+        return refused(
+                Code.CONFLICT,
+                "Refused: job "
+                        + id
+                        + " is "
+                        + job.get().state()
+                        + job.get().continuedBy().map(by -> " and goes on as job " + by).orElse("")
+                        + ".",
+                "Only a backup that is CHECKPOINTED is gone on with, once.");
+    }
+
+    Reply ended(Command.JobEnded c, long now) {
+        Optional<JobRecord> job = byId.get(c.job());
+        if (job.isEmpty()) {
+            return noJob(c.job());
+        }
+        JobRecord old = job.get();
+        if (old.state() != JobState.OPEN) {
+            return old.state() == c.state() && old.pieceHeader().equals(c.pieceHeader())
+                    ? new Done(0)
+                    : refused(
+                            Code.CONFLICT,
+                            "Refused: job " + c.job() + " has ended as " + old.state() + ".",
+                            "Read it; an ended job does not change.");
+        }
+        JobRecord ended = old.ended(c, now);
+        put(ended);
+        backed(ended);
+        return new Done(0);
+    }
+
+    private void backed(JobRecord job) {
+        if (job.isGoodBackup() && backed.get(job.client()).orElse(0L) < job.openedMicros()) {
+            backed = backed.with(job.client(), job.openedMicros());
+        }
+    }
+
+    /** Reads what {@link #backedBefore} was, after the jobs. */
+    void backed(SortedMap<UUID, Long> before) {
+        backedBefore = PersistentMap.copyOf(before);
+        SortedMap<UUID, Long> newest = new TreeMap<>(before);
+        byId.values()
+                .filter(JobRecord::isGoodBackup)
+                .forEach(j -> newest.merge(j.client(), j.openedMicros(), Math::max));
+        backed = PersistentMap.copyOf(newest);
+    }
+
+    Reply markProtected(Command.ProtectedMark c, long now) {
+        Optional<JobRecord> job = byId.get(c.job());
+        if (job.isEmpty()) {
+            return noJob(c.job());
+        }
+        JobRecord old = job.get();
+        if (old.isProtected()) {
+            return new Done(0);
+        }
+        if (!old.isUnprotectedPiece()) {
+            return refused(
+                    Code.CONFLICT,
+                    "Refused: job "
+                            + c.job()
+                            + " is "
+                            + old.state()
+                            + (old.row().isPresent() ? "." : " and made no piece."),
+                    "Only a completed backup can be protected.");
+        }
+        put(old.protectedAt(now));
+        return new Done(0);
+    }
+
+    Reply recovered(Command.PieceRecovered c) {
+        JobRecord theirs = c.job();
+        if (!theirs.state().isComplete() || theirs.row().isEmpty()) {
+            return refused(
+                    Code.CONFLICT,
+                    "Refused: job " + theirs.id() + " made no piece to recover.",
+                    "Recover completed backups only.");
+        }
+        Optional<JobRecord> ours = byId.get(theirs.id());
+        if (ours.isPresent() && ours.get().state().isComplete()) {
+            return ours.get().pieceHeader().equals(theirs.pieceHeader())
+                    ? new Done(0)
+                    : refused(
+                            Code.CONFLICT,
+                            "Job "
+                                    + theirs.id()
+                                    + " has different pieces at the two sites: "
+                                    + ours.get().pieceHeader()
+                                    + " here, "
+                                    + theirs.pieceHeader()
+                                    + " in lineage "
+                                    + c.fromLineage()
+                                    + ". One of them is corrupt.",
+                            "Verify both pieces.");
+        }
+        Optional<Reply> drains = all.site.whileDraining("recovered job " + theirs.id());
+        if (drains.isPresent()) {
+            return drains.get();
+        }
+        Optional<Expiry> expired = all.lifetime.expiries.get(theirs.row().get().piece());
+        JobRecord recovered = theirs.recoveredUnprotected();
+        put( // What one site keeps was protected before the other let it go.
+                expired.map(e ->
+                                e.isEverywhere()
+                                        ? recovered.expiredAt(e.timeMicros())
+                                        : recovered.protectedAt(e.timeMicros()))
+                        .orElse(recovered));
+        backed(recovered);
+        forgetOldJobs();
+        return new Done(1);
+    }
+
+    private Refused noJob(UUID id) {
+        return refused(Code.NOT_FOUND, "There is no job " + id + ".", "Check the id.");
+    }
+
+    void endOpen(Epoch by, long now) {
+        for (JobRecord open : open()) {
+            put(
+                    open.ended(
+                            new Command.JobEnded(
+                                    open.id(),
+                                    JobState.CANCELLED,
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    JobTotals.NONE,
+                                    "Interrupted by the change to epoch " + by + "; run it again.",
+                                    Optional.empty()),
+                            now));
+        }
+    }
+
+    private void forgetOldJobs() {
+        if (byId.size() > ClusterState.MAX_JOBS) {
+            nextToForget().ifPresent(this::forget);
+        }
+    }
+
+    private void forget(JobRecord job) {
+        byId = byId.without(job.id());
+        dropped++;
+        if (job.isGoodBackup()
+                && backed.get(job.client()).equals(Optional.of(job.openedMicros()))) {
+            backedBefore = backedBefore.with(job.client(), job.openedMicros());
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package io.holdfast.replication.state;
+
+import static io.holdfast.replication.state.Codec.audit;
+
+import io.holdfast.replication.proto.cluster.v1.State;
+import io.holdfast.replication.state.Reply.Done;
+import io.holdfast.standard.FormatException;
+import java.util.UUID;
+
+/** What was done: the audit log, and the replies to the newest operations, for whoever asks again. */
+final class JournalSection extends Section {
+    /** By number, which goes on where old ones are dropped. */
+    PersistentMap<Long, AuditRecord> audit = PersistentMap.empty();
+
+    long auditDropped;
+    PersistentMap<UUID, Remembered> operations = PersistentMap.empty();
+    PersistentMap<Ordered, UUID> operationOrder = PersistentMap.empty();
+
+    /** A reply that is kept for a repetition. */
+    record Remembered(long index, Reply reply) {}
+
+    /** Order of operations: by index, and by id where a seed gave many the same index. */
+    record Ordered(long index, UUID operation) implements Comparable<Ordered> {
+        @Override
+        public int compareTo(Ordered other) {
+            int byIndex = Long.compare(index, other.index);
+            return byIndex != 0 ? byIndex : operation.compareTo(other.operation);
+        }
+    }
+
+    JournalSection(Sections all) {
+        super(all);
+    }
+
+    /** All but the operations, of which there are many. */
+    @Override
+    void write(State.Builder b) {
+        b.setAuditDropped(auditDropped);
+        audit.values().forEach(a -> b.addAudit(audit(a)));
+    }
+
+    @Override
+    void read(State p) {
+        auditDropped = p.getAuditDropped();
+        if (auditDropped < 0 || auditDropped > Long.MAX_VALUE / 2) {
+            throw new FormatException(
+                    "audit records that are kept no more", "" + auditDropped, 0, "a count");
+        }
+        long sequence = auditDropped;
+        for (var a : p.getAuditList()) {
+            audit = audit.with(sequence++, audit(a));
+        }
+    }
+
+    Reply add(AuditRecord record) {
+        all.tell(new RecordEvent.Noted(record));
+        audit = audit.with(auditDropped + audit.size(), record);
+        if (audit.size() > ClusterState.MAX_AUDIT) {
+            audit = audit.without(audit.iterator().next().getKey());
+            auditDropped++;
+        }
+        return new Done(0);
+    }
+
+    void remember(UUID operation, long index, Reply reply) {
+        operations = operations.with(operation, new Remembered(index, reply));
+        operationOrder = operationOrder.with(new Ordered(index, operation), operation);
+        while (!operationOrder.isEmpty()) {
+            Ordered oldest = operationOrder.iterator().next().getKey();
+            if (oldest.index() > index - ClusterState.REMEMBERED_DISTANCE) {
+                return;
+            }
+            operationOrder = operationOrder.without(oldest);
+            operations = operations.without(oldest.operation());
+        }
+    }
+}

@@ -1,0 +1,290 @@
+package io.holdfast.replication.state;
+
+import static io.holdfast.replication.state.Codec.epoch;
+import static io.holdfast.replication.state.Codec.resource;
+import static io.holdfast.replication.state.Codec.uuid;
+
+import io.holdfast.modeswitch.ResolveTable;
+import io.holdfast.replication.proto.cluster.v1.State;
+import io.holdfast.replication.state.Reply.Code;
+import io.holdfast.replication.state.Reply.Done;
+import io.holdfast.replication.state.Reply.Refused;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Resource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** The resource DB, by id and by name; and since each forced change of the active site, what stood there before. */
+final class ResourceSection extends Section {
+    PersistentMap<UUID, VersionedResource> byId = PersistentMap.empty();
+    PersistentMap<String, UUID> names = PersistentMap.empty();
+
+    /** Forced changes of epoch, oldest first. */
+    List<Fork> forks = List.of();
+
+    private Addresses addresses = new Addresses();
+
+    /** The resolver's table of all states that have the same addresses. */
+    private static final class Addresses {
+        /** The types of resources that the table is made of. */
+        static final Set<Resource.Type> TYPES =
+                Set.of(Resource.Type.REPLICATION, Resource.Type.CLIENT);
+
+        private volatile @Nullable ResolveTable table;
+
+        ResolveTable of(ResourceSection resources) {
+            ResolveTable known = table;
+            if (known == null) {
+                List<Resource> all = new ArrayList<>();
+                for (Resource.Type type : TYPES) {
+                    resources.ofType(type).forEach(r -> all.add(r.resource()));
+                }
+                known = ResolveTable.of(all);
+                table = known;
+            }
+            return known;
+        }
+    }
+
+    ResourceSection(Sections all) {
+        super(all);
+    }
+
+    /** What names are kept by. */
+    static String key(Resource.Type type, String name) {
+        return type.name() + '\u0000' + name;
+    }
+
+    Optional<VersionedResource> named(Resource.Type type, String name) {
+        return names.get(key(type, name)).flatMap(byId::get);
+    }
+
+    /** By name; the cost grows with these alone. */
+    List<VersionedResource> ofType(Resource.Type type) {
+        List<VersionedResource> found = new ArrayList<>();
+        String prefix = key(type, "");
+        var named = names.from(prefix);
+        while (named.hasNext()) {
+            var next = named.next();
+            if (!next.getKey().startsWith(prefix)) {
+                break;
+            }
+            byId.get(next.getValue()).ifPresent(found::add);
+        }
+        return List.copyOf(found);
+    }
+
+    ResolveTable addresses() {
+        return addresses.of(this);
+    }
+
+    /** As they stood just before an epoch began by force. */
+    Map<UUID, Resource> before(Epoch forced) {
+        Map<UUID, Resource> then = new TreeMap<>();
+        byId.values().forEach(r -> then.put(r.resource().id(), r.resource()));
+        for (Fork fork : forks.reversed()) {
+            fork.base()
+                    .forEach(e -> {
+                        if (e.getValue().isPresent()) {
+                            then.put(e.getKey(), e.getValue().get().resource());
+                        } else {
+                            then.remove(e.getKey());
+                        }
+                    });
+            if (fork.epoch().equals(forced)) {
+                return then;
+            }
+        }
+        throw new IllegalArgumentException("Epoch " + forced + " did not begin by force");
+    }
+
+    /** All but the resources, of which there are many. */
+    @Override
+    void write(State.Builder b) {
+        for (Fork fork : forks) {
+            var f = b.addForksBuilder().setEpoch(epoch(fork.epoch()));
+            fork.base()
+                    .forEach(e -> {
+                        var base = f.addBaseBuilder().setId(uuid(e.getKey()));
+                        e.getValue()
+                                .ifPresent(r ->
+                                        base.setResource(resource(r.resource()))
+                                                .setVersion(r.version()));
+                    });
+        }
+    }
+
+    @Override
+    void read(State p) {
+        forks = p.getForksList().stream().map(Codec::fork).toList();
+    }
+
+    Reply put(Command.PutResource c, long now) {
+        Resource resource = c.resource();
+        Optional<VersionedResource> old = byId.get(resource.id());
+        long version = old.map(VersionedResource::version).orElse(0L);
+        if (c.expectedVersion() != Command.ANY_VERSION && c.expectedVersion() != version) {
+            return versionMismatch(resource.id(), c.expectedVersion(), version);
+        }
+        if (isRevocation(old)) {
+            return revocationStays(old.get());
+        }
+        if (old.isPresent() && old.get().resource().type() != resource.type()) {
+            return refused(
+                    Code.CONFLICT,
+                    "Refused: resource "
+                            + resource.id()
+                            + " is a "
+                            + old.get().resource().type().word()
+                            + ", not a "
+                            + resource.type().word()
+                            + ".",
+                    "Give the new resource an id of its own.");
+        }
+        String named = key(resource.type(), resource.name());
+        Optional<UUID> holder = names.get(named);
+        if (holder.isPresent() && !holder.get().equals(resource.id())) {
+            return refused(
+                    Code.NAME_TAKEN,
+                    "Refused: another "
+                            + resource.type().word()
+                            + " is named '"
+                            + resource.name()
+                            + "' ("
+                            + holder.get()
+                            + ").",
+                    "Choose another name, or change that one.");
+        }
+        Optional<String> missing = References.missing(all.view(), resource);
+        if (missing.isPresent()) {
+            return refused(
+                    Code.CONFLICT,
+                    "Refused: "
+                            + resource.type().word()
+                            + " '"
+                            + resource.name()
+                            + "' names "
+                            + missing.get()
+                            + ", which does not exist.",
+                    "Make that first, or name another one.");
+        }
+        Optional<String> locked = old.flatMap(o -> References.unlocks(o.resource(), resource));
+        if (locked.isPresent()) {
+            return refused(
+                    Code.CONFLICT,
+                    "Refused to change policy '" + resource.name() + "': " + locked.get() + ".",
+                    "Nobody can make a lock shorter; make another policy for what comes.");
+        }
+        Optional<Resource> renamed =
+                old.map(VersionedResource::resource).filter(o -> !o.name().equals(resource.name()));
+        Optional<Reply> stays = renamed.flatMap(o -> needed(o, "cannot be renamed", false));
+        if (stays.isPresent()) {
+            return stays.get();
+        }
+        renamed.ifPresent(o -> names = names.without(key(o.type(), o.name())));
+        names = names.with(named, resource.id());
+        addressesChange(resource.type());
+        keepBase(resource.id(), old);
+        long ruled =
+                old.filter(o -> References.rulesOtherwise(o.resource(), resource)).isPresent()
+                        ? now
+                        : old.map(VersionedResource::ruledMicros).orElse(0L);
+        byId = byId.with(resource.id(), new VersionedResource(resource, version + 1, ruled));
+        all.tell(new RecordEvent.ResourceWritten(old.map(VersionedResource::resource), resource));
+        return new Done(version + 1);
+    }
+
+    Reply delete(Command.DeleteResource c) {
+        Optional<VersionedResource> old = byId.get(c.id());
+        if (old.isEmpty()) {
+            return refused(Code.NOT_FOUND, "There is no resource " + c.id() + ".", "Check the id.");
+        }
+        if (c.expectedVersion() != Command.ANY_VERSION
+                && c.expectedVersion() != old.get().version()) {
+            return versionMismatch(c.id(), c.expectedVersion(), old.get().version());
+        }
+        if (isRevocation(old)) {
+            return revocationStays(old.get());
+        }
+        Resource resource = old.get().resource();
+        Optional<Reply> stays = needed(resource, "cannot go", true);
+        if (stays.isPresent()) {
+            return stays.get();
+        }
+        names = names.without(key(resource.type(), resource.name()));
+        addressesChange(resource.type());
+        keepBase(c.id(), old);
+        byId = byId.without(c.id());
+        all.tell(new RecordEvent.ResourceRemoved(resource));
+        return new Done(old.get().version());
+    }
+
+    private Optional<Reply> needed(Resource resource, String what, boolean goes) {
+        return References.needed(all.view(), resource, goes)
+                .map(why ->
+                        refused(
+                                Code.CONFLICT,
+                                "Refused: "
+                                        + resource.type().word()
+                                        + " '"
+                                        + resource.name()
+                                        + "' "
+                                        + what
+                                        + ": "
+                                        + why
+                                        + ".",
+                                resource.type() == Resource.Type.CLIENT
+                                        ? "Retire it: holdfast client retire "
+                                                + resource.name()
+                                                + "."
+                                        : "Change first what needs it."));
+    }
+
+    private static boolean isRevocation(Optional<VersionedResource> old) {
+        return old.isPresent() && old.get().resource().type() == Resource.Type.REVOCATION;
+    }
+
+    private Refused revocationStays(VersionedResource revocation) {
+        return refused(
+                Code.CONFLICT,
+                "Refused: the revocation of "
+                        + revocation.resource().name()
+                        + " is never changed or taken back.",
+                "Enrol anew whom it names; see: holdfast client enrol --help.");
+    }
+
+    private void addressesChange(Resource.Type written) {
+        if (Addresses.TYPES.contains(written)) {
+            addresses = new Addresses();
+        }
+    }
+
+    /** Before the first write of a resource since the newest fork: it is the base of reports. */
+    private void keepBase(UUID id, Optional<VersionedResource> now) {
+        if (!forks.isEmpty()) {
+            List<Fork> next = new ArrayList<>(forks);
+            next.add(next.removeLast().before(id, now));
+            forks = List.copyOf(next);
+        }
+    }
+
+    private Reply versionMismatch(UUID id, long expected, long actual) {
+        return refused(
+                Code.VERSION_MISMATCH,
+                "Refused: resource "
+                        + id
+                        + (actual == 0
+                                ? " does not exist, version " + expected + " was expected."
+                                : " is at version "
+                                        + actual
+                                        + ", not "
+                                        + (expected == 0 ? "new." : expected + ".")),
+                "Read it again and repeat the change.");
+    }
+}

@@ -1,0 +1,46 @@
+package io.holdfast.replication.state;
+
+import io.holdfast.replication.proto.cluster.v1.State;
+import io.holdfast.replication.state.Reply.Code;
+import io.holdfast.replication.state.Reply.Refused;
+
+/**
+ * One part of a {@link ClusterState}: its fields, the commands that change them, and how they are written. Its
+ * values never change; its fields do only while the next state is made, in a copy that nobody else knows. A new
+ * field stands here, in {@link #write} and in {@link #read}.
+ */
+abstract class Section implements Cloneable {
+    /** All parts of the same state. */
+    Sections all;
+
+    Section(Sections all) {
+        this.all = all;
+    }
+
+    /** A copy of a part, for another state. */
+    @SuppressWarnings("unchecked") // a clone is of the same class
+    static <S extends Section> S copy(S part, Sections into) {
+        try {
+            S copy = (S) part.clone();
+            copy.all = into;
+            return copy;
+        } catch (CloneNotSupportedException e) {
+            throw new IllegalStateException("every section can be cloned", e);
+        }
+    }
+
+    /** Puts its fields into a message. */
+    abstract void write(State.Builder b);
+
+    /** Reads what {@link #write} has put there. */
+    abstract void read(State p);
+
+    final Refused refused(Code code, String message, String next) {
+        return new Refused(code, message, next, all.site.epoch);
+    }
+
+    /** For the audit log. */
+    final void note(long now, String who, String what, String subject) {
+        all.journal.add(new AuditRecord(now, all.site.epoch, who, what, subject));
+    }
+}

@@ -1,0 +1,349 @@
+package io.holdfast.replication.state;
+
+import static io.holdfast.replication.state.Codec.epoch;
+import static io.holdfast.replication.state.Codec.epochChange;
+import static io.holdfast.replication.state.Codec.mbr;
+import static io.holdfast.replication.state.Codec.requires;
+import static io.holdfast.replication.state.Codec.suspensions;
+import static io.holdfast.replication.state.Codec.uuid;
+
+import io.holdfast.modeswitch.AckPolicy;
+import io.holdfast.modeswitch.Profile;
+import io.holdfast.replication.proto.cluster.v1.State;
+import io.holdfast.replication.state.Reply.Code;
+import io.holdfast.replication.state.Reply.Done;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.Site;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Which site is active and since when, who may be a node, how replication stands, and what operators have chosen. */
+final class SiteSection extends Section {
+    Epoch epoch = ClusterState.NO_EPOCH;
+    @Nullable Mbr mbr;
+    List<EpochRecord> epochs = List.of();
+    ReplState repl = new ReplState(ReplState.Mode.ASYNC, 0, 0);
+    PersistentMap<UUID, String> suspended = PersistentMap.empty();
+    @Nullable Draining draining;
+    List<LossEntry> loss = List.of();
+    @Nullable Abandonment abandoned;
+    long forcedMicros;
+    boolean autoFailoverOff;
+    AckPolicy ackPolicy = AckPolicy.AVAILABILITY;
+    Profile.Requires autoFailoverRequires = Profile.Requires.METADATA;
+
+    SiteSection(Sections all) {
+        super(all);
+    }
+
+    @Override
+    void write(State.Builder b) {
+        b.setEpoch(epoch(epoch));
+        Mbr known = mbr;
+        if (known != null) {
+            b.setMbr(mbr(known));
+        }
+        b.getReplBuilder()
+                .setState(repl.mode().name())
+                .setSinceMicros(repl.sinceMicros())
+                .setLastProtectedIndex(repl.lastProtectedIndex());
+        for (EpochRecord e : epochs) {
+            b.addEpochsBuilder().setChange(epochChange(e.change())).setTimeMicros(e.timeMicros());
+        }
+        Map<UUID, String> clients = new TreeMap<>();
+        suspended.forEach(e -> clients.put(e.getKey(), e.getValue()));
+        b.addAllSuspended(suspensions(clients));
+        Draining drain = draining;
+        if (drain != null) {
+            b.getDrainingBuilder()
+                    .setTarget(drain.target().word())
+                    .setSinceMicros(drain.sinceMicros())
+                    .setReason(drain.reason())
+                    .setOperator(drain.operator())
+                    .setLimitMillis(drain.limitMillis());
+        }
+        for (LossEntry entry : loss) {
+            b.addLossBuilder().setJob(uuid(entry.job())).setState(entry.atFork().name());
+        }
+        Abandonment lost = abandoned;
+        if (lost != null) {
+            b.getAbandonedBuilder()
+                    .setSite(lost.site().word())
+                    .setTimeMicros(lost.timeMicros())
+                    .setWho(lost.who())
+                    .setReason(lost.reason());
+        }
+        b.setForcedMicros(forcedMicros)
+                .setAutoFailoverOff(autoFailoverOff)
+                .setProtectionPolicy(ackPolicy == AckPolicy.PROTECTION);
+        if (autoFailoverRequires != Profile.Requires.METADATA) {
+            b.setAutoFailoverRequires(autoFailoverRequires.word());
+        }
+    }
+
+    @Override
+    void read(State p) {
+        epoch = epoch(p.getEpoch());
+        mbr = p.hasMbr() ? mbr(p.getMbr()) : null;
+        repl =
+                new ReplState(
+                        ReplState.Mode.ofWord(p.getRepl().getState()),
+                        p.getRepl().getSinceMicros(),
+                        p.getRepl().getLastProtectedIndex());
+        epochs =
+                p.getEpochsList().stream()
+                        .map(e -> new EpochRecord(epochChange(e.getChange()), e.getTimeMicros()))
+                        .toList();
+        p.getSuspendedList()
+                .forEach(s -> suspended = suspended.with(uuid(s.getClient()), s.getReason()));
+        if (p.hasDraining()) {
+            var d = p.getDraining();
+            draining =
+                    new Draining(
+                            Site.ofWord(d.getTarget()),
+                            d.getSinceMicros(),
+                            d.getReason(),
+                            d.getOperator(),
+                            d.getLimitMillis());
+        }
+        loss =
+                p.getLossList().stream()
+                        .map(l -> new LossEntry(uuid(l.getJob()), JobState.ofWord(l.getState())))
+                        .toList();
+        if (p.hasAbandoned()) {
+            var a = p.getAbandoned();
+            abandoned =
+                    new Abandonment(
+                            Site.ofWord(a.getSite()), a.getTimeMicros(), a.getWho(), a.getReason());
+        }
+        forcedMicros = p.getForcedMicros();
+        autoFailoverOff = p.getAutoFailoverOff();
+        ackPolicy = p.getProtectionPolicy() ? AckPolicy.PROTECTION : AckPolicy.AVAILABILITY;
+        autoFailoverRequires =
+                requires(p.getAutoFailoverRequires()).orElse(Profile.Requires.METADATA);
+    }
+
+    Reply suspend(Command.SetSuspended c) {
+        suspended = PersistentMap.empty();
+        c.clients().forEach((id, why) -> suspended = suspended.with(id, why));
+        return new Done(0);
+    }
+
+    Reply setAutoFailover(Command.SetAutoFailover c, long now) {
+        autoFailoverOff = !c.on();
+        autoFailoverRequires = c.requires().orElse(autoFailoverRequires);
+        note(now, c.who(), c.text(), "");
+        return new Done(0);
+    }
+
+    Reply setAckPolicy(Command.SetAckPolicy c, long now) {
+        ackPolicy = c.policy();
+        note(now, c.who(), "ack policy " + c.policy().word() + ": " + c.reason(), "");
+        return new Done(0);
+    }
+
+    Reply putMbr(Command.PutMbr c) {
+        Mbr old = mbr;
+        if (old != null && !old.cluster().equals(c.mbr().cluster())) {
+            return refused(
+                    Code.CONFLICT,
+                    "Refused MBR of cluster "
+                            + c.mbr().cluster()
+                            + ": this is cluster "
+                            + old.cluster()
+                            + ".",
+                    "Send it to its own cluster.");
+        }
+        mbr = c.mbr().with(epoch, epochs.getLast().change().lineage());
+        return new Done(0);
+    }
+
+    /** The other site is there again: nothing goes on without it. */
+    Reply changeReplication(Command.ReplStateChange c, long now) {
+        if (repl.mode() != c.state().mode()) {
+            all.tell(new RecordEvent.ReplicationChanged(repl, c.state()));
+        }
+        repl = c.state();
+        if (repl.mode() == ReplState.Mode.SYNC) {
+            forcedMicros = 0;
+        }
+        Abandonment lost = abandoned;
+        boolean heard = repl.mode() == ReplState.Mode.SYNC || repl.mode() == ReplState.Mode.CATCHUP;
+        if (lost != null && heard) {
+            abandoned = null;
+            note(now, "system", "the abandoned site is there again", lost.site().word());
+        }
+        return new Done(0);
+    }
+
+    Reply changeEpoch(Command.EpochChange c, long now) {
+        if (c.epoch().compareTo(epoch) <= 0) {
+            return refused(
+                    Code.STALE_EPOCH,
+                    "Refused a change to epoch "
+                            + c.epoch()
+                            + ": the cluster is in epoch "
+                            + epoch
+                            + ".",
+                    "Take a higher epoch.");
+        }
+        boolean same = !epochs.isEmpty() && epochs.getLast().change().lineage().equals(c.lineage());
+        boolean takenBack = !same && epoch.n() > 0 && c.epoch().site() == epoch.site();
+        if (takenBack) {
+            all.jobs.endOpen(c.epoch(), now);
+        } else if (!same && epoch.n() > 0 && !isDrainedFor(c.epoch().site())) {
+            return refused(
+                    Code.CONFLICT,
+                    "Refused the planned move to epoch "
+                            + c.epoch()
+                            + ": the record is not drained for site "
+                            + c.epoch().site().word()
+                            + " any more; "
+                            + all.view().openJobs().size()
+                            + " jobs are open, "
+                            + all.view().unprotectedPieces().size()
+                            + " pieces are not at the other site.",
+                    "Take it back with 'holdfast failover --force' at site "
+                            + epoch.site().word()
+                            + ", then run switchover again.");
+        }
+        if (draining == null && epoch.n() > 0 && c.epoch().site() != epoch.site()) {
+            forcedMicros = now;
+        }
+        // In the same lineage (P3) a change that was not drained for loses what is at risk.
+        if (same && (draining == null || !all.view().atRisk().isEmpty())) {
+            interrupt(c.epoch(), now);
+        }
+        beginEpoch(c, now, false);
+        return new Done(0);
+    }
+
+    /**
+     * Whoever drained may have lost the lead since, and another given that up and opened jobs: the
+     * last word on whether everything is across is the record's.
+     */
+    private boolean isDrainedFor(Site target) {
+        Draining drain = draining;
+        return drain != null
+                && drain.target() == target
+                && all.view().openJobs().isEmpty()
+                && all.view().unprotectedPieces().isEmpty();
+    }
+
+    /** What is at risk goes into the loss ledger, and jobs that were open end. */
+    void interrupt(Epoch by, long now) {
+        loss = all.view().atRisk().stream().map(j -> new LossEntry(j.id(), j.state())).toList();
+        all.jobs.endOpen(by, now);
+    }
+
+    /** Begins an epoch; {@code completes}: it began in the drained parent already. */
+    void beginEpoch(Command.EpochChange c, long now, boolean completes) {
+        List<EpochRecord> history =
+                new ArrayList<>(completes ? epochs.subList(0, epochs.size() - 1) : epochs);
+        history.add(new EpochRecord(c, now));
+        epochs = List.copyOf(history);
+        epoch = c.epoch();
+        draining = null;
+        Mbr old = mbr;
+        if (old != null) {
+            mbr = old.with(c.epoch(), c.lineage());
+        }
+        note(now, c.operator(), "epoch " + c.epoch() + ": " + c.reason(), c.lineage().toString());
+    }
+
+    Reply switchPrepare(Command.SwitchPrepare c, long now) {
+        Draining drain = draining;
+        if (drain != null && drain.target() != c.target()) {
+            return refused(
+                    Code.DRAINING,
+                    "Refused: a switchover to site " + drain.target().word() + " is under way.",
+                    "Abort it first.");
+        }
+        Optional<ReturnReport> open =
+                all.returns.reports.stream().filter(ReturnReport::isOpen).findFirst();
+        if (open.isPresent()) {
+            return refused(
+                    Code.CONFLICT,
+                    ClusterState.unsigned(open.get()),
+                    "See: holdfast reconcile; then: holdfast reconcile sign");
+        }
+        if (c.target() == epoch.site()) {
+            return refused(
+                    Code.CONFLICT,
+                    "Refused: site " + c.target().word() + " is active already.",
+                    "Nothing needs to be done.");
+        }
+        if (drain == null) {
+            draining = new Draining(c.target(), now, c.reason(), c.operator(), c.limitMillis());
+            note(now, c.operator(), "switchover begins: " + c.reason(), c.target().word());
+        } else if (c.limitMillis() > 0) {
+            // Somebody prepares it anew, and has all of its time.
+            draining = new Draining(c.target(), now, c.reason(), c.operator(), c.limitMillis());
+        }
+        return new Done(0);
+    }
+
+    Reply switchAbort(Command.SwitchAbort c, long now) {
+        if (draining != null) {
+            note(
+                    now,
+                    draining.operator(),
+                    "switchover aborted: " + c.reason(),
+                    draining.target().word());
+            draining = null;
+        }
+        return new Done(0);
+    }
+
+    Reply abandonSite(Command.AbandonSite c, long now) {
+        if (c.site() == epoch.site() || c.site() == Site.WITNESS) {
+            return refused(
+                    Code.CONFLICT,
+                    "Refused: site "
+                            + c.site().word()
+                            + (c.site() == Site.WITNESS
+                                    ? " stores no data."
+                                    : " is the active one."),
+                    "Abandon the other site.");
+        }
+        if (abandoned != null) {
+            return new Done(0);
+        }
+        if (repl.mode() == ReplState.Mode.SYNC || repl.mode() == ReplState.Mode.CATCHUP) {
+            return refused(
+                    Code.CONFLICT,
+                    "Refused: site "
+                            + c.site().word()
+                            + " is there, replication is "
+                            + repl.mode()
+                            + ".",
+                    "Only a site that is lost is abandoned.");
+        }
+        abandoned = new Abandonment(c.site(), now, c.who(), c.reason());
+        note(now, c.who(), "abandoned a site: " + c.reason(), c.site().word());
+        return new Done(0);
+    }
+
+    /** Nothing comes in that the other site would lack. */
+    Optional<Reply> whileDraining(String what) {
+        Draining drain = draining;
+        if (drain == null) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                refused(
+                        Code.DRAINING,
+                        "Refused "
+                                + what
+                                + ": a switchover to site "
+                                + drain.target().word()
+                                + " is under way.",
+                        "Start it again after the switchover."));
+    }
+}
