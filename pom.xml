@@ -151,6 +151,9 @@
               <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
               <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
               <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
+              <!-- A compiler is done before the optimising JIT pays: this way it takes half the processor time. -->
+              <arg>-J-XX:TieredStopAtLevel=1</arg>
+              <arg>-J-XX:+UseSerialGC</arg>
               <arg>${compiler.lint}</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
@@ -168,6 +171,8 @@
               <configuration>
                 <!-- Tests: same lint, no null checking (fixtures are filled in @BeforeEach). -->
                 <compilerArgs combine.self="override">
+                  <arg>-J-XX:TieredStopAtLevel=1</arg>
+                  <arg>-J-XX:+UseSerialGC</arg>
                   <arg>${compiler.lint}</arg>
                 </compilerArgs>
               </configuration>
