@@ -85,7 +85,7 @@ public final class PromptGrpc implements RpcType {
                 TlsMaterial tls) {
             super(server, state, follower);
             this.tls = tls;
-            this.subject = tls.identity().role() + "/" + follower.getId();
+            this.subject = tls.identity().role() + "/" + RaftHost.nodeOf(follower.getId());
             this.revoked = tls.revocations().until(subject);
         }
 
