@@ -438,7 +438,11 @@ public final class RaftHost implements AutoCloseable {
                                 (_, _, message) -> LOG.warn("{}: {}", self, message)),
                         true);
         GrpcConfigKeys.TLS.setConf(p, config);
-        GrpcConfigKeys.Server.setServicesCustomizer(p, new RevokedPeers(tls, config));
+        RevokedPeers revoked = new RevokedPeers(tls, config);
+        GrpcConfigKeys.Server.setServicesCustomizer(
+                p,
+                (builder, types) ->
+                        revoked.customize(builder.intercept(new Addressee(self)), types));
         p.put(PromptGrpc.IDENTITY, tls, TlsMaterial.class);
         return p;
     }

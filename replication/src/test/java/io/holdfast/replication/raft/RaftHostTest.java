@@ -234,6 +234,7 @@ class RaftHostTest {
         for (int i = 0; i < 20; i++) {
             last = write(l1, LINEAGE1, E1, new Command.AuditNote("a", "b", "" + i)).index();
         }
+        Thread.sleep(1_000); // several heartbeats, each of which would tell it
         assertThat(d1.host.appliedIndex(LINEAGE1)).isLessThan(last);
         l1.tls.obey(Revocations.NONE);
         caughtUp(d1, l1, LINEAGE1);
@@ -580,6 +581,31 @@ class RaftHostTest {
         d1.kill();
         write(l1, LINEAGE1, E1, new Command.AuditNote("a", "l1 and l2 commit", ""));
         caughtUp(l2, l1, LINEAGE1);
+    }
+
+    /** The new storage has promised and logged nothing of what the lost one had. */
+    @Test
+    void aNewStorageDoesNotAnswerForTheLostOneAtItsAddress() throws Exception {
+
+        TestNode l1 = node("l1", Site.LOCAL, "127.10.11.44", RaftSettings.LOOPBACK);
+        TestNode d1 = node("d1", Site.DR, "127.50.4.4", RaftSettings.LOOPBACK);
+        openSmall(l1, d1);
+        caughtUp(d1, l1, LINEAGE1);
+
+        d1.kill();
+        Files.move(d1.folder, base.resolve("lost"));
+        d1.start(E1);
+        d1.host.joinLineage(
+                new LineageSpec(LINEAGE1, List.of(l1.member(true, 1), d1.member(false, 0))));
+        for (int i = 0; i < 40; i++) {
+            write(l1, LINEAGE1, E1, new Command.AuditNote("a", "for the lost one", "" + i));
+            Thread.sleep(100);
+        }
+        assertThat(d1.host.leader(LINEAGE1)).as("nobody has spoken to the new one").isEmpty();
+        assertThat(d1.host.lastIndex(LINEAGE1)).isEqualTo(-1);
+
+        l1.host.addMember(LINEAGE1, d1.member(false, 0));
+        caughtUp(d1, l1, LINEAGE1);
     }
 
     /**
