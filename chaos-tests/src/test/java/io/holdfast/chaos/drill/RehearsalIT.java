@@ -34,6 +34,7 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.net.http.HttpClient;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -525,9 +526,8 @@ class RehearsalIT {
         TreeChanges.writeRandom(cluster.source.resolve("last"), 6 << 20, 6);
         UUID damaged = cluster.backup();
         settle();
-        Path pack = packs("d1").getLast();
         // Among the last chunks of that file, well before the manifest at the very end.
-        BitFlip.flip(pack, -(2L << 20), 2);
+        rotAtBothSites(2 << 20);
         Said said = holdfast.say("rehearse", "--json");
         assertThat(said.exit()).as(said.err()).isEqualTo(1);
         RehearsalView report = holdfast.rehearsals().getFirst();
@@ -539,6 +539,20 @@ class RehearsalIT {
                 .containsExactly(damaged);
         assertThat(report.productionUntouched()).isTrue();
         assertThat(sandbox()).doesNotExist();
+    }
+
+    /** Damages the same chunk in both stores: from a whole copy the scrub would mend DR's within seconds. */
+    private void rotAtBothSites(int bytesBeforeEnd) throws IOException {
+        Path dr = packs("d1").getLast();
+        Path local = packs("l1").getLast();
+        String bytes = Files.readString(dr, StandardCharsets.ISO_8859_1);
+        int atDr = bytes.length() - bytesBeforeEnd;
+        int atLocal =
+                Files.readString(local, StandardCharsets.ISO_8859_1)
+                        .indexOf(bytes.substring(atDr, atDr + 16));
+        assertThat(atLocal).as("the same bytes at local").isNotNegative();
+        BitFlip.flip(local, atLocal, 2);
+        BitFlip.flip(dr, atDr, 2);
     }
 
     private List<Path> packs(String node) throws IOException {
