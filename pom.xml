@@ -12,6 +12,7 @@
     <module>standard</module>
     <module>chunk-store</module>
     <module>mode-switch</module>
+    <module>node-api</module>
     <module>media-agent</module>
     <module>replication</module>
     <module>catalog-replica</module>
@@ -85,6 +86,7 @@
       <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>mode-switch</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>node-api</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>catalog-replica</artifactId><version>${project.version}</version></dependency>

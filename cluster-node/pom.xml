@@ -19,6 +19,7 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>mode-switch</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>node-api</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>catalog-replica</artifactId></dependency>
@@ -41,6 +42,13 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
+          <!-- openapi.yml describes each field by its Javadoc, which only the sources of node-api have. -->
+          <compilerArgs combine.children="append">
+            <arg>-sourcepath</arg>
+            <arg>${project.basedir}/../node-api/src/main/java</arg>
+            <arg>-Xprefer:source</arg>
+            <arg>-implicit:none</arg>
+          </compilerArgs>
           <annotationProcessorPaths combine.children="append">
             <path><groupId>io.micronaut</groupId><artifactId>micronaut-inject-java</artifactId><version>${micronaut.core.version}</version></path>
             <path><groupId>io.micronaut.openapi</groupId><artifactId>micronaut-openapi</artifactId><version>${micronaut.openapi.version}</version></path>

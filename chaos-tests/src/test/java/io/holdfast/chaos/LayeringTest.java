@@ -174,6 +174,22 @@ class LayeringTest {
     }
 
     @Test
+    void theApiAndItsClientStayLight() {
+        for (String part : List.of("node.api", "node.client")) {
+            onlyNeeds(
+                            part,
+                            "java..",
+                            "javax..",
+                            "org.jspecify..",
+                            "com.fasterxml..",
+                            in("standard"),
+                            in("node.api"))
+                    .because("whoever only asks a node must not need the jars of a server")
+                    .check(product);
+        }
+    }
+
+    @Test
     void theModeSwitchNeedsTheStandardAlone() {
         onlyNeeds("modeswitch", "java..", "org.jspecify..", in("standard"))
                 .because("decisions are proved by simulation, so nothing else may decide them")
@@ -418,6 +434,7 @@ class LayeringTest {
                                                 resideInAnyPackage(
                                                         in("chaos"),
                                                         "io.holdfast.node.api",
+                                                        "io.holdfast.node.client",
                                                         "io.holdfast.node.rest",
                                                         "io.holdfast.node.init",
                                                         "io.holdfast.agent.tls",

@@ -5,8 +5,9 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
+import io.holdfast.node.client.RestClient;
 import io.holdfast.node.init.OperatorContext;
-import io.holdfast.node.rest.RestClient;
+import io.holdfast.node.rest.TlsIdentity;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.util.LinkedHashMap;
@@ -23,8 +24,11 @@ final class Writer implements AutoCloseable {
 
     Writer(OperatorContext context) throws IOException {
         TlsMaterial tls = TlsMaterial.load(context.identity());
-        this.pool = RestClient.pool(tls);
-        context.nodes().forEach(n -> nodes.put(n.id(), RestClient.of(pool, tls, n.rest()).api()));
+        this.pool = TlsIdentity.pool(tls);
+        context.nodes()
+                .forEach(n ->
+                        nodes.put(
+                                n.id(), RestClient.of(pool, new TlsIdentity(tls), n.rest()).api()));
     }
 
     /** One write, at one node. @throws ApiException when it was not accepted */

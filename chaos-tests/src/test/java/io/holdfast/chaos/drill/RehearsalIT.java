@@ -26,8 +26,9 @@ import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.cli.ExitCode;
+import io.holdfast.node.client.RestClient;
 import io.holdfast.node.init.OperatorContext;
-import io.holdfast.node.rest.RestClient;
+import io.holdfast.node.rest.TlsIdentity;
 import io.holdfast.replication.site.SiteClient;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -197,8 +198,11 @@ class RehearsalIT {
 
     private List<ResourceView> resources() throws IOException {
         TlsMaterial tls = TlsMaterial.load(operator.identity());
-        try (HttpClient pool = RestClient.pool(tls)) {
-            return RestClient.of(pool, tls, operator.nodes(Site.LOCAL).getFirst().rest())
+        try (HttpClient pool = TlsIdentity.pool(tls)) {
+            return RestClient.of(
+                            pool,
+                            new TlsIdentity(tls),
+                            operator.nodes(Site.LOCAL).getFirst().rest())
                     .api()
                     .resources(null);
         }

@@ -5,8 +5,9 @@ import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.client.RestClient;
 import io.holdfast.node.init.OperatorContext;
-import io.holdfast.node.rest.RestClient;
+import io.holdfast.node.rest.TlsIdentity;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Site;
@@ -84,7 +85,7 @@ final class ClusterClient implements AutoCloseable {
         this.notes = notes;
         this.context = context;
         this.tls = tls;
-        this.pool = RestClient.pool(tls);
+        this.pool = TlsIdentity.pool(tls);
     }
 
     /**
@@ -204,7 +205,7 @@ final class ClusterClient implements AutoCloseable {
     }
 
     private RestClient client(OperatorContext.Node node) {
-        return RestClient.of(pool, tls, node.rest());
+        return RestClient.of(pool, new TlsIdentity(tls), node.rest());
     }
 
     private Seen ask(OperatorContext.Node node) {

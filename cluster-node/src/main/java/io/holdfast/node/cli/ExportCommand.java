@@ -31,7 +31,7 @@ final class ExportCommand extends ApiCommand {
     int run(ClusterClient cluster, Output output) {
         if (schema) {
             output.result(
-                    RecordSchema.of(), io.holdfast.node.rest.ApiJson.pretty(RecordSchema.of()));
+                    RecordSchema.of(), io.holdfast.node.client.ApiJson.pretty(RecordSchema.of()));
             return ExitCode.DONE;
         }
         List<ResourceView> record =

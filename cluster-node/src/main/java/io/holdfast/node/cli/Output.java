@@ -1,7 +1,7 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.rest.ApiJson;
+import io.holdfast.node.client.ApiJson;
 import java.io.PrintWriter;
 
 /** Where a command's result goes: a value as JSON, or the same for people. */

@@ -8,7 +8,7 @@ import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.rest.ApiJson;
+import io.holdfast.node.client.ApiJson;
 import io.holdfast.standard.CronSchedule;
 import io.holdfast.standard.RehearsalResource;
 import io.holdfast.standard.Resource;

@@ -4,6 +4,7 @@ import io.holdfast.agent.Alarms;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.client.SignedRequest;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.annotation.Body;
 import io.micronaut.http.annotation.RequestFilter;

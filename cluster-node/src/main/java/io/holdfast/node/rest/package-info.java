@@ -1,6 +1,6 @@
 /**
  * The REST API under {@code /api/v1}: a thin HTTP skin of {@link io.holdfast.node.api.NodeApi} over
- * mutual TLS, and the client of it. Peers are identified by the URI in their certificate, whatever
+ * mutual TLS. Peers are identified by the URI in their certificate, whatever
  * their address.
  *
  * <p>The beans exist only in the context that {@link io.holdfast.node.rest.RestServer} starts; other

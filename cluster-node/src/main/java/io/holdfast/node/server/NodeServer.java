@@ -26,6 +26,7 @@ import io.holdfast.modeswitch.Profile;
 import io.holdfast.modeswitch.SiteConfig;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.client.RestClient;
 import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.OwnStore;
@@ -44,8 +45,8 @@ import io.holdfast.node.record.MbrFile;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.rehearsal.Rehearsals;
-import io.holdfast.node.rest.RestClient;
 import io.holdfast.node.rest.RestServer;
+import io.holdfast.node.rest.TlsIdentity;
 import io.holdfast.node.service.Attention;
 import io.holdfast.node.service.Certificates;
 import io.holdfast.node.service.LeaderView;
@@ -497,7 +498,7 @@ final class NodeServer implements AutoCloseable {
                 own(certificates(tls, storageTls, revocations, log, controller::role, clock));
         certificatesRef.set(certificates);
         metrics.tells(certificates::known);
-        var pool = RestClient.pool(tls);
+        var pool = TlsIdentity.pool(tls);
         NodeService api =
                 new NodeService(
                         config.node(),
@@ -513,7 +514,7 @@ final class NodeServer implements AutoCloseable {
                         rehearsals,
                         garbage,
                         certificates,
-                        endpoint -> RestClient.of(pool, tls, endpoint).api(),
+                        endpoint -> RestClient.of(pool, new TlsIdentity(tls), endpoint).api(),
                         clock,
                         new SecureRandom());
         scheduler.startsWith(api::startScheduled);

@@ -3,6 +3,7 @@ package io.holdfast.node.rest;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.RoleTable;
+import io.holdfast.node.client.SignedRequest;
 import io.holdfast.standard.Uuid7;
 import java.io.IOException;
 import java.net.URI;
@@ -90,7 +91,7 @@ class RestRolesTest {
         if (signed) {
             InstantSource clock = InstantSource.system();
             SignedRequest.sign(
-                            pki.of(PeerIdentity.OPERATOR, "ada"),
+                            new TlsIdentity(pki.of(PeerIdentity.OPERATOR, "ada")),
                             words[0],
                             path,
                             body.getBytes(StandardCharsets.UTF_8),

@@ -18,6 +18,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.api.StepView;
+import io.holdfast.node.client.RestClient;
 import io.holdfast.standard.Endpoint;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -75,13 +76,16 @@ class RestTest {
     }
 
     private static NodeApi client(TlsMaterial tls) {
-        return RestClient.of(RestClient.pool(tls), tls, Endpoint.of("127.0.0.1", server.port()))
+        return RestClient.of(
+                        TlsIdentity.pool(tls),
+                        new TlsIdentity(tls),
+                        Endpoint.of("127.0.0.1", server.port()))
                 .api();
     }
 
     private static HttpResponse<String> raw(String method, String path, String body)
             throws Exception {
-        try (HttpClient http = RestClient.pool(PKI.of("operator", "ada"))) {
+        try (HttpClient http = TlsIdentity.pool(PKI.of("operator", "ada"))) {
             return http.send(
                     HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + server.port() + path))
                             .header("Content-Type", "application/json")
@@ -349,7 +353,11 @@ class RestTest {
             free = socket.getLocalPort();
         }
         NodeApi nobody =
-                RestClient.of(RestClient.pool(tls), tls, Endpoint.of("127.0.0.1", free)).api();
+                RestClient.of(
+                                TlsIdentity.pool(tls),
+                                new TlsIdentity(tls),
+                                Endpoint.of("127.0.0.1", free))
+                        .api();
         Requests.Backup backup = new Requests.Backup("c", null, "full", null);
         assertThat(
                         catchThrowableOfType(ApiException.class, () -> nobody.startBackup(backup))
@@ -377,8 +385,8 @@ class RestTest {
                     });
             NodeApi lost =
                     RestClient.of(
-                                    RestClient.pool(tls),
-                                    tls,
+                                    TlsIdentity.pool(tls),
+                                    new TlsIdentity(tls),
                                     Endpoint.of("127.0.0.1", socket.getLocalPort()))
                             .api();
             Requests.Backup backup = new Requests.Backup("c", null, "full", null);

@@ -8,6 +8,8 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.client.RestClient;
+import io.holdfast.node.client.SignedRequest;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Uuid7;
 import java.io.IOException;
@@ -65,7 +67,8 @@ class SignedRequestTest {
     }
 
     private static NodeApi client(HttpClient pool, TlsMaterial tls, RestServer server) {
-        return RestClient.of(pool, tls, Endpoint.of("127.0.0.1", server.port())).api();
+        return RestClient.of(pool, new TlsIdentity(tls), Endpoint.of("127.0.0.1", server.port()))
+                .api();
     }
 
     private static HttpResponse<String> send(
@@ -97,7 +100,12 @@ class SignedRequestTest {
     private static Map<String, String> signed(
             TlsMaterial by, String path, String body, Instant time, UUID operation) {
         return SignedRequest.sign(
-                        by, "POST", path, body.getBytes(StandardCharsets.UTF_8), time, operation)
+                        new TlsIdentity(by),
+                        "POST",
+                        path,
+                        body.getBytes(StandardCharsets.UTF_8),
+                        time,
+                        operation)
                 .headers();
     }
 

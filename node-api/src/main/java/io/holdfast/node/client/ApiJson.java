@@ -1,4 +1,4 @@
-package io.holdfast.node.rest;
+package io.holdfast.node.client;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonProcessingException;

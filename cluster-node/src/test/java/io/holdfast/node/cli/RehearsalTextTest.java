@@ -1,9 +1,11 @@
-package io.holdfast.node.api;
+package io.holdfast.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import io.holdfast.node.rest.ApiJson;
+import io.holdfast.node.api.RehearsalText;
+import io.holdfast.node.api.RehearsalView;
+import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.standard.RehearsalResource;
 import java.util.UUID;

@@ -1,6 +1,5 @@
-package io.holdfast.node.rest;
+package io.holdfast.node.client;
 
-import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.Caller;
 import io.holdfast.standard.FormatException;
 import java.io.ByteArrayInputStream;
@@ -43,11 +42,11 @@ import org.jspecify.annotations.Nullable;
  * The headers carry what the request does not: time, operation, signature (ECDSA with SHA-256, DER, base64)
  * and certificates (DER, base64, the operator's first, divided by commas). Immutable.
  */
-final class SignedRequest implements Caller.Signed {
-    static final String SIGNATURE = "Holdfast-Signature";
-    static final String TIME = "Holdfast-Time";
-    static final String OPERATION = "Holdfast-Operation";
-    static final String CERTIFICATES = "Holdfast-Certificates";
+public final class SignedRequest implements Caller.Signed {
+    public static final String SIGNATURE = "Holdfast-Signature";
+    public static final String TIME = "Holdfast-Time";
+    public static final String OPERATION = "Holdfast-Operation";
+    public static final String CERTIFICATES = "Holdfast-Certificates";
 
     private static final int MAX_CERTIFICATES = 4;
 
@@ -79,12 +78,12 @@ final class SignedRequest implements Caller.Signed {
     /**
      * Signs a request.
      *
-     * @param tls of an operator
+     * @param identity of an operator
      * @param path with its query, as it will be sent
      * @param operation of version 7; the same for the same wish
      */
-    static SignedRequest sign(
-            TlsMaterial tls,
+    public static SignedRequest sign(
+            Identity identity,
             String method,
             String path,
             byte[] body,
@@ -92,12 +91,12 @@ final class SignedRequest implements Caller.Signed {
             UUID operation) {
         try {
             Signature signature = Signature.getInstance("SHA256withECDSA");
-            signature.initSign(tls.key());
-            signature.update(text(tls.identity().cluster(), method, path, body, time, operation));
+            signature.initSign(identity.key());
+            signature.update(text(identity.cluster(), method, path, body, time, operation));
             return new SignedRequest(
-                    method, path, body, time, operation, signature.sign(), tls.chain());
+                    method, path, body, time, operation, signature.sign(), identity.chain());
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("Cannot sign with the key of " + tls.identity(), e);
+            throw new IllegalStateException("Cannot sign with the key of " + identity.id(), e);
         }
     }
 
@@ -108,7 +107,7 @@ final class SignedRequest implements Caller.Signed {
      * @return empty when it has no signature
      * @throws FormatException when a header is missing or malformed
      */
-    static Optional<SignedRequest> read(
+    public static Optional<SignedRequest> read(
             String method, String path, byte[] body, Function<String, @Nullable String> header) {
         String signature = header.apply(SIGNATURE);
         if (signature == null) {
@@ -204,7 +203,7 @@ final class SignedRequest implements Caller.Signed {
     }
 
     /** Whether the key of the first certificate has signed this request for a cluster. */
-    boolean isSignedFor(UUID cluster) {
+    public boolean isSignedFor(UUID cluster) {
         try {
             Signature check = Signature.getInstance("SHA256withECDSA");
             check.initVerify(chain.getFirst().getPublicKey());
@@ -216,12 +215,12 @@ final class SignedRequest implements Caller.Signed {
     }
 
     /** What it asks for, whenever it was signed: equal for a repetition. */
-    String content() {
+    public String content() {
         return method + " " + path + " " + sha256(body);
     }
 
     /** The headers that carry it. */
-    Map<String, String> headers() {
+    public Map<String, String> headers() {
         Map<String, String> headers = new LinkedHashMap<>();
         headers.put(TIME, time.toString());
         headers.put(OPERATION, operation.toString());
@@ -243,26 +242,26 @@ final class SignedRequest implements Caller.Signed {
         return operation;
     }
 
-    String method() {
+    public String method() {
         return method;
     }
 
     /** With its query. */
-    String path() {
+    public String path() {
         return path;
     }
 
     /** Not to be changed. */
-    byte[] body() {
+    public byte[] body() {
         return body;
     }
 
-    Instant time() {
+    public Instant time() {
         return time;
     }
 
     /** The operator's first. */
-    List<X509Certificate> chain() {
+    public List<X509Certificate> chain() {
         return chain;
     }
 

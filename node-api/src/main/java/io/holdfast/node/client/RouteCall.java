@@ -1,4 +1,4 @@
-package io.holdfast.node.rest;
+package io.holdfast.node.client;
 
 import io.holdfast.node.api.Route;
 import java.lang.reflect.InvocationTargetException;

@@ -1,9 +1,7 @@
-package io.holdfast.node.rest;
+package io.holdfast.node.client;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
-import io.holdfast.agent.tls.PeerIdentity;
-import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.ErrorView;
@@ -29,7 +27,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 public final class RestClient {
     private static final String API = "/api/v1";
     private static final SecureRandom RANDOM = new SecureRandom();
-    private static final Duration CONNECT = Duration.ofSeconds(3);
+
     private static final Duration QUICK = Duration.ofSeconds(3);
     private static final Duration USUAL = Duration.ofSeconds(30);
     private static final Duration LONG = Duration.ofMinutes(5);
@@ -48,22 +45,13 @@ public final class RestClient {
     private static final TypeReference<List<String>> TEXTS = new TypeReference<>() {};
 
     private final HttpClient http;
-    private final TlsMaterial tls;
+    private final Identity identity;
     private final Endpoint node;
 
-    private RestClient(HttpClient http, TlsMaterial tls, Endpoint node) {
+    private RestClient(HttpClient http, Identity identity, Endpoint node) {
         this.http = http;
-        this.tls = tls;
+        this.identity = identity;
         this.node = node;
-    }
-
-    /** A pool of connections with this identity, to be shared by the clients of many nodes. */
-    public static HttpClient pool(TlsMaterial tls) {
-        return HttpClient.newBuilder()
-                .sslContext(tls.sslContext(Set.of(PeerIdentity.NODE)))
-                .connectTimeout(CONNECT)
-                .version(HttpClient.Version.HTTP_1_1)
-                .build();
     }
 
     /**
@@ -71,10 +59,10 @@ public final class RestClient {
      * changes. With one of role {@code node} it sends on what the current {@link Caller} has signed, as it
      * came; without such a caller it asks for the node itself.
      *
-     * @param pool of {@link #pool} with {@code tls}
+     * @param pool connects with this identity's certificate, and trusts the cluster's nodes alone
      */
-    public static RestClient of(HttpClient pool, TlsMaterial tls, Endpoint node) {
-        return new RestClient(pool, tls, node);
+    public static RestClient of(HttpClient pool, Identity identity, Endpoint node) {
+        return new RestClient(pool, identity, node);
     }
 
     /** The node that is asked. */
@@ -168,11 +156,11 @@ public final class RestClient {
 
     /** The operator's signature: a new one, or the one that came; none when a node asks for itself. */
     private Optional<SignedRequest> signed(String method, String path, byte[] content) {
-        if (tls.identity().role().equals(PeerIdentity.OPERATOR)) {
+        if (identity.isOperator()) {
             InstantSource clock = InstantSource.system();
             return Optional.of(
                     SignedRequest.sign(
-                            tls,
+                            identity,
                             method,
                             path,
                             content,
@@ -197,7 +185,7 @@ public final class RestClient {
                         + " of "
                         + caller.get()
                         + ": node "
-                        + tls.identity().id()
+                        + identity.id()
                         + " does not carry it out itself, and sends on only what an operator has"
                         + " signed.",
                 "Send it to https://" + node + ", or use the holdfast command, which signs.");

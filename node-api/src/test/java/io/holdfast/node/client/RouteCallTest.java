@@ -1,4 +1,4 @@
-package io.holdfast.node.rest;
+package io.holdfast.node.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,0 +1,56 @@
+package io.holdfast.node.api;
+
+import java.util.UUID;
+
+/** Which site is active, and how that changes: a part of {@link NodeApi}. */
+public interface SiteApi {
+    /** What a failover at this node would do. Changes nothing. */
+    @Route("GET /failover/preflight")
+    PreflightView failoverPreflight();
+
+    /** Makes this node's site the active one, whether or not the other one is there. */
+    @Route(value = "POST /failover", patience = Route.Patience.LONG)
+    FailoverView failover(Requests.Failover request);
+
+    /** The ledger of the newest failover; empty when there was none. */
+    @Route("GET /failover/loss-ledger")
+    LossLedgerView lossLedger();
+
+    /** Hands the cluster over to the other site without any loss. Both must be well. */
+    @Route(value = "POST /switchover", patience = Route.Patience.MOVE)
+    SwitchoverView switchover(Requests.Switchover request);
+
+    /**
+     * A failover or switchover that this node was asked for, while it answers that request; waits for
+     * nothing. One that was asked for with another id, or not here, is {@code NOT_FOUND}.
+     */
+    @Route(value = "GET /moves/{operation}", patience = Route.Patience.QUICK)
+    MoveView move(UUID operation);
+
+    /** Switches automatic failover; refused in a cluster without a witness. */
+    @Route("POST /failover/automatic")
+    Saved<StatusView> autoFailover(Requests.AutoFailover request);
+
+    /** Chooses what becomes of writes that cannot be PROTECTED. Binds no write of its own. */
+    @Route("POST /ack-policy")
+    Saved<StatusView> ackPolicy(Requests.ChooseAckPolicy request);
+
+    /** What became of a site that returned. */
+    @Route("GET /reconcile")
+    ReconcileView reconcileReport();
+
+    /** Makes one change of the returned site here too, unless ours has changed since it was seen. */
+    @Route("POST /reconcile/apply")
+    Saved<ReconcileView.Setting> reconcileApply(Requests.Reapply request);
+
+    /** Signs every report of a return: the way home is free. Harmless when repeated. */
+    @Route("POST /reconcile/sign")
+    Saved<ReconcileView> reconcileSign(Requests.Sign request);
+
+    /**
+     * Plays a failover through in a sandbox at a node of the passive site, restores samples, and keeps
+     * the report in the resource DB; blocks until the sandbox is gone. Production is not touched.
+     */
+    @Route(value = "POST /rehearsals", patience = Route.Patience.MOVE)
+    RehearsalView rehearse(Requests.Rehearsal request);
+}
