@@ -3,51 +3,35 @@ package io.holdfast.node.jobs;
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.Alarms;
-import io.holdfast.agent.proto.v1.AcknowledgeRequest;
 import io.holdfast.agent.proto.v1.CancelRequest;
 import io.holdfast.agent.proto.v1.JobEvent;
 import io.holdfast.agent.proto.v1.JobOrder;
-import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
 import io.holdfast.agent.proto.v1.Outcome;
-import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.agent.proto.v1.TicketBody;
-import io.holdfast.agent.storage.StoredPiece;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.catalog.CatalogRow;
-import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
-import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
-import io.holdfast.replication.state.JobTotals;
-import io.holdfast.replication.state.StorePosition;
-import io.holdfast.standard.CatalogRecord;
-import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
-import io.holdfast.standard.Site;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,6 +59,7 @@ public final class JobRunner implements AutoCloseable {
     private final Peers peers;
     private final JobJournal journal;
     private final Alarms alarms;
+    private final JobEnds ends;
     private final Map<UUID, Follower> running = new ConcurrentHashMap<>();
 
     /** Left to the next leader. */
@@ -119,6 +104,7 @@ public final class JobRunner implements AutoCloseable {
         this.peers = peers;
         this.journal = journal;
         this.alarms = alarms;
+        this.ends = new JobEnds(log, peers, journal, alarms);
     }
 
     /** This node leads the active site from now on: takes over every open job. */
@@ -197,14 +183,14 @@ public final class JobRunner implements AutoCloseable {
     }
 
     private void endWithout(JobRecord job, Patience.Verdict verdict, Follower follower) {
-        LOG.warn("Job {} of {}: {}", job.id(), subject(job), verdict.why());
+        LOG.warn("Job {} of {}: {}", job.id(), ends.subject(job), verdict.why());
         try {
             String message =
                     verdict.state() == JobState.CHECKPOINTED
                             ? Checkpoints.message(job, log.state().draining())
                             : "";
             journal.error(job.id(), verdict.why());
-            commitEnd(
+            ends.commitEnd(
                     job,
                     verdict.state(),
                     message.isEmpty() ? verdict.why() : message + ". " + verdict.why());
@@ -263,7 +249,7 @@ public final class JobRunner implements AutoCloseable {
             Optional<JobRecord> job =
                     log.state().job(id).filter(j -> j.state() == JobState.OPEN && working);
             if (job.isPresent()) {
-                refuse(
+                ends.refuse(
                         job.get(),
                         "The server could not bring it to its end: "
                                 + why
@@ -297,18 +283,18 @@ public final class JobRunner implements AutoCloseable {
             try {
                 Outcome outcome = order(record.get(), follower);
                 if (follower.ends.compareAndSet(false, true)) {
-                    end(record.get(), believed(record.get(), outcome, follower));
+                    ends.end(record.get(), believed(record.get(), outcome, follower));
                 }
                 return;
             } catch (ApiException e) {
-                refuse(record.get(), e.getMessage() + ". " + e.next());
+                ends.refuse(record.get(), e.getMessage() + ". " + e.next());
                 return;
             } catch (RemoteException.Refused e) {
                 if (e.stale()) {
                     log.refusedBy("catalog of job " + id, e);
                     return;
                 }
-                refuse(record.get(), RecordView.in(log.state()).readable("" + e.getMessage()));
+                ends.refuse(record.get(), RecordView.in(log.state()).readable("" + e.getMessage()));
                 return;
             } catch (Overtaken e) {
                 // Which epoch it is, only nodes say, and they are asked all the time.
@@ -323,7 +309,7 @@ public final class JobRunner implements AutoCloseable {
             } catch (RemoteException e) {
                 long silent = System.nanoTime() - silentSince;
                 if (silent > AGENT_LOST_AFTER.toNanos()) {
-                    refuse(
+                    ends.refuse(
                             record.get(),
                             "The agent did not answer for "
                                     + TimeUnit.NANOSECONDS.toSeconds(silent)
@@ -354,15 +340,8 @@ public final class JobRunner implements AutoCloseable {
     private void refuseOvertaken(JobRecord job, Overtaken e) throws InterruptedException {
         String message =
                 "The agent obeys an epoch that no node of the cluster knows: " + e.getMessage();
-        alarms.raise(subject(job), Alarms.FOREIGN_EPOCH, message);
-        refuse(job, message + ". Look at that machine; then install its agent anew");
-    }
-
-    private String subject(JobRecord job) {
-        return RecordView.in(log.state())
-                .client(job.client())
-                .map(c -> "client " + c.view().name())
-                .orElse("client " + job.client());
+        alarms.raise(ends.subject(job), Alarms.FOREIGN_EPOCH, message);
+        ends.refuse(job, message + ". Look at that machine; then install its agent anew");
     }
 
     /**
@@ -380,7 +359,7 @@ public final class JobRunner implements AutoCloseable {
         String message =
                 "The agent says again that a planned move has stopped its backup, and there is"
                         + " none";
-        alarms.raise(subject(job), Alarms.FALSE_REPORT, message);
+        alarms.raise(ends.subject(job), Alarms.FALSE_REPORT, message);
         return said.toBuilder().setState(Outcome.State.FAILED).setMessage(message).build();
     }
 
@@ -485,298 +464,6 @@ public final class JobRunner implements AutoCloseable {
         return order.toBuilder()
                 .setTicket(peers.ticket(ticket, Identifier.parse(storage).endpoint()))
                 .build();
-    }
-
-    private void end(JobRecord job, Outcome said) throws InterruptedException {
-        List<Shrinkage> shrunk = shrunk(job, said);
-        Outcome outcome = shrunk.isEmpty() ? lacking(job, said) : warned(job, said, shrunk);
-        journal.outcome(job.id(), outcome);
-        JobState state =
-                switch (outcome.getState()) {
-                    case COMPLETED -> JobState.COMPLETE;
-                    case COMPLETED_WITH_WARNINGS -> JobState.COMPLETE_WITH_WARNINGS;
-                    case CANCELLED -> JobState.CANCELLED;
-                    case CHECKPOINTED -> JobState.CHECKPOINTED;
-                    case FAILED, REFUSED, STATE_UNSPECIFIED, UNRECOGNIZED -> JobState.FAILED;
-                };
-        Progress totals = outcome.getTotals();
-        JobTotals counted =
-                new JobTotals(
-                        outcome.getFilesTotal() == 0 ? totals.getFiles() : outcome.getFilesTotal(),
-                        outcome.getFilesUnchanged(),
-                        outcome.getSourceBytes(),
-                        totals.getBytesRead(),
-                        totals.getBytesNew(),
-                        totals.getBytesStored(),
-                        outcome.getWarnings());
-        if (!state.isComplete() || !job.kind().equals("backup")) {
-            commit(
-                    new Command.JobEnded(
-                            job.id(),
-                            state,
-                            Optional.empty(),
-                            partOf(job, outcome),
-                            counted,
-                            state == JobState.CHECKPOINTED
-                                    ? Checkpoints.message(job, log.state().draining())
-                                    : state.isComplete() ? outcome.getMessage() : why(job, outcome),
-                            Optional.empty()));
-        } else {
-            StoredPiece piece;
-            try {
-                piece = stored(job, outcome);
-            } catch (FalseReport e) {
-                alarms.raise(subject(job), Alarms.FALSE_REPORT, e.getMessage());
-                refuse(job, e.getMessage());
-                acknowledge(job);
-                return;
-            }
-            ChunkId header = piece.header().id();
-            CatalogRow row;
-            try {
-                row = catalogue(job, outcome, piece, shrunk);
-            } catch (RemoteException.Refused e) {
-                refuse(job, "The catalog refused the piece: " + e.getMessage());
-                acknowledge(job);
-                return;
-            }
-            commit(
-                    new Command.JobEnded(
-                            job.id(),
-                            state,
-                            Optional.of(row.record()),
-                            Optional.of(header),
-                            counted,
-                            outcome.getMessage(),
-                            Optional.of(new StorePosition(piece.store(), piece.position()))));
-        }
-        acknowledge(job);
-    }
-
-    private static boolean isComplete(Outcome outcome) {
-        return outcome.getState() == Outcome.State.COMPLETED
-                || outcome.getState() == Outcome.State.COMPLETED_WITH_WARNINGS;
-    }
-
-    /** A restore from a piece that lacks what its client has: that is told, too. */
-    private Outcome lacking(JobRecord job, Outcome outcome) {
-        List<String> without = JobPlanner.without(job);
-        return without.isEmpty() || !isComplete(outcome)
-                ? outcome
-                : warned(outcome, without.size(), Shrinkage.restored(log.state(), job, without));
-    }
-
-    private static Outcome warned(Outcome outcome, int warnings, String message) {
-        return outcome.toBuilder()
-                .setState(Outcome.State.COMPLETED_WITH_WARNINGS)
-                .setWarnings(outcome.getWarnings() + warnings)
-                .setMessage(
-                        outcome.getMessage().isEmpty()
-                                ? message
-                                : message + ". " + outcome.getMessage())
-                .build();
-    }
-
-    private List<Shrinkage> shrunk(JobRecord job, Outcome outcome) {
-        return isComplete(outcome) && job.kind().equals("backup")
-                ? Shrinkage.of(log.state(), job, outcome)
-                : List.of();
-    }
-
-    private Outcome warned(JobRecord job, Outcome outcome, List<Shrinkage> shrunk) {
-        ClientResource client = JobPlanner.clientOf(RecordView.in(log.state()), job).view();
-        List<String> untold =
-                shrunk.stream()
-                        .filter(s -> !s.isToldByAgent())
-                        .map(s -> s.message(job, client))
-                        .toList();
-        untold.forEach(message ->
-                journal.line(
-                        job.id(),
-                        LogLine.newBuilder()
-                                .setLevel(LogLine.Level.WARNING)
-                                .setMessage(message)
-                                .build()));
-        return warned(outcome, untold.size(), shrunk.getFirst().message(job, client));
-    }
-
-    /** What an interrupted backup had sent: the next one may go on with it, also at the other site. */
-    private static Optional<ChunkId> partOf(JobRecord job, Outcome outcome) {
-        return job.kind().equals("backup") && outcome.getPieceHeader().size() == ChunkId.BYTES
-                ? Optional.of(Wire.chunkId(outcome.getPieceHeader()))
-                : Optional.empty();
-    }
-
-    /** What the agent says, and, of a restore, where alone its piece is kept. */
-    private String why(JobRecord job, Outcome outcome) {
-        return outcome.getMessage()
-                + (job.kind().equals("backup") || outcome.getState() == Outcome.State.CANCELLED
-                        ? ""
-                        : JobPlanner.pieceOf(job.job())
-                                .map(p -> JobPlanner.keptOnly(RecordView.in(log.state()), p))
-                                .orElse(""));
-    }
-
-    /** An agent's word that its storage does not confirm. */
-    private static final class FalseReport extends Exception {
-        FalseReport(String message) {
-            super(message);
-        }
-
-        @Override
-        public String getMessage() {
-            return String.valueOf(super.getMessage());
-        }
-    }
-
-    /**
-     * The piece that a backup has made, as its storage has it: what an agent reports counts only then.
-     * The storage may have moved to the other site under the job, or back. Tries again while we lead.
-     */
-    private StoredPiece stored(JobRecord job, Outcome outcome)
-            throws FalseReport, InterruptedException {
-        ChunkId header;
-        try {
-            header = Wire.chunkId(outcome.getPieceHeader());
-        } catch (FormatException e) {
-            throw new FalseReport("The agent reports a piece without an id: " + e.getMessage());
-        }
-        UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
-        while (true) {
-            RecordView lookup = RecordView.in(log.state());
-            Identifier location = JobPlanner.location(job.job());
-            boolean answered = true;
-            for (Endpoint storage : placesOf(lookup, location)) {
-                try {
-                    Optional<StoredPiece> found = peers.storage(storage).piece(header);
-                    if (found.isPresent()) {
-                        return requireOrdered(job, piece, found.get());
-                    }
-                } catch (RemoteException e) {
-                    if (e instanceof RemoteException.Refused refused) {
-                        log.refusedBy("storage " + storage, refused);
-                    }
-                    answered = false;
-                    LOG.info("Piece {} is not confirmed yet: {}", piece, e.getMessage());
-                }
-            }
-            if (answered) {
-                throw new FalseReport(
-                        "The agent reports piece "
-                                + piece
-                                + " as complete, and the storage does not have it");
-            }
-            Thread.sleep(RETRY_PAUSE);
-        }
-    }
-
-    /** Where a storage is served, and, if it has ever moved, where it is served otherwise. */
-    private static List<Endpoint> placesOf(RecordView lookup, Identifier location) {
-        Endpoint now = lookup.physical(location).endpoint();
-        boolean moved =
-                lookup.state().storageMoves().stream()
-                        .anyMatch(m -> m.storage().equals(location.endpoint()));
-        Stream<Endpoint> others =
-                moved
-                        ? Stream.of(Site.LOCAL, Site.DR)
-                                .flatMap(s -> Peers.storageAt(lookup, location, s).stream())
-                        : Stream.empty();
-        return Stream.concat(Stream.of(now), others).distinct().toList();
-    }
-
-    private static StoredPiece requireOrdered(JobRecord job, UUID piece, StoredPiece found)
-            throws FalseReport {
-        if (found.header().part()) {
-            // Collection lets parts go as soon as there is a later one.
-            throw new FalseReport(
-                    "The agent reports piece " + piece + " as complete, and stored a part of it");
-        }
-        CatalogRecord record = found.header().record();
-        if (record.piece().equals(piece)
-                && record.client().equals(job.client())
-                && found.header().job().equals(job.id())) {
-            return found;
-        }
-        throw new FalseReport(
-                "The agent reports piece "
-                        + piece
-                        + " as complete, and names piece "
-                        + record.piece()
-                        + " of client "
-                        + AgentWords.line(record.clientName()));
-    }
-
-    /** Writes the row, in one transaction with its outbox entry; tries again while we lead. */
-    private CatalogRow catalogue(
-            JobRecord job, Outcome outcome, StoredPiece piece, List<Shrinkage> shrunk)
-            throws InterruptedException, RemoteException.Refused {
-        while (true) {
-            RecordView lookup = RecordView.in(log.state());
-            Map<String, String> more = new TreeMap<>();
-            more.put("root", piece.header().root().toString());
-            more.put("files", Long.toString(outcome.getFilesTotal()));
-            more.put("warnings", Long.toString(outcome.getWarnings()));
-            more.putAll(Shrinkage.fields(shrunk, outcome));
-            if (outcome.getLeftOut() > 0) {
-                more.put(JobRecord.LEFT_OUT, Long.toString(outcome.getLeftOut()));
-            }
-            CatalogRecord record = JobPlanner.row(lookup, job, outcome.getSourceBytes(), more);
-            CatalogRow row = new CatalogRow(record, piece.header().id());
-            try {
-                peers.catalogOf(lookup, record).record(row);
-                return row;
-            } catch (RemoteException.Refused e) {
-                log.refusedBy("catalog of job " + job.id(), e);
-                if (!e.stale()) {
-                    throw e;
-                }
-                throw new InterruptedException("overtaken"); // the next leader goes on with it
-            } catch (RemoteException e) {
-                LOG.warn("Row of job {} is not in the catalog yet: {}", job.id(), e.getMessage());
-                Thread.sleep(RETRY_PAUSE);
-            }
-        }
-    }
-
-    private void refuse(JobRecord job, String message) throws InterruptedException {
-        journal.error(job.id(), message);
-        commitEnd(job, JobState.FAILED, message);
-    }
-
-    /** An end without a piece. */
-    private void commitEnd(JobRecord job, JobState state, String message)
-            throws InterruptedException {
-        commit(
-                new Command.JobEnded(
-                        job.id(),
-                        state,
-                        Optional.empty(),
-                        Optional.empty(),
-                        JobTotals.NONE,
-                        message,
-                        Optional.empty()));
-    }
-
-    private void commit(Command.JobEnded ended) throws InterruptedException {
-        UUID operation =
-                UUID.nameUUIDFromBytes(
-                        ("job-ended/" + ended.job()).getBytes(StandardCharsets.UTF_8));
-        log.submitWhileLeading(ended, operation);
-    }
-
-    private void acknowledge(JobRecord job) {
-        try {
-            Endpoint endpoint = JobPlanner.agentOf(RecordView.in(log.state()), job);
-            var _ =
-                    peers.agent(endpoint, job.client(), Duration.ofSeconds(10))
-                            .acknowledge(
-                                    AcknowledgeRequest.newBuilder()
-                                            .setContext(peers.context())
-                                            .setJob(Wire.bytes(job.id()))
-                                            .build());
-        } catch (StatusRuntimeException | ApiException e) {
-            LOG.info("Job {} is not forgotten by its agent yet: {}", job.id(), e.getMessage());
-        }
     }
 
     /** The state of a job as it is shown. */
