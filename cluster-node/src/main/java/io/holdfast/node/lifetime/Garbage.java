@@ -1,22 +1,14 @@
 package io.holdfast.node.lifetime;
 
 import io.holdfast.agent.proto.v1.CollectorStatusReply;
-import io.holdfast.agent.proto.v1.ExplainReply;
-import io.holdfast.agent.proto.v1.ExplainRequest;
-import io.holdfast.agent.proto.v1.FateGroup;
 import io.holdfast.agent.proto.v1.FossilRun;
-import io.holdfast.agent.proto.v1.GcStanding;
-import io.holdfast.agent.storage.CollectorClient;
 import io.holdfast.agent.storage.CollectorService;
-import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.gc.RetentionPlan;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.GcPlanView;
 import io.holdfast.node.api.GcView;
-import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.RetentionView;
 import io.holdfast.node.record.ClusterLog;
@@ -26,16 +18,11 @@ import io.holdfast.node.site.PeerWatch;
 import io.holdfast.node.stores.StoreCollectors;
 import io.holdfast.node.stores.StoreCollectors.Seen;
 import io.holdfast.node.view.Needs.Fact;
-import io.holdfast.replication.site.SiteDescription;
-import io.holdfast.replication.state.Abandonment;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Expiry;
 import io.holdfast.replication.state.GcRun;
 import io.holdfast.replication.state.JobRecord;
-import io.holdfast.replication.state.ReplState;
-import io.holdfast.replication.state.ReturnReport;
-import io.holdfast.replication.state.StorageMove;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
@@ -46,13 +33,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -76,12 +61,12 @@ public final class Garbage {
 
     private final ClusterLog log;
     private final PeerWatch watch;
-    private final Peers peers;
     private final Lifetimes lifetimes;
     private final StoreCollectors collectors;
     private final Site site;
     private final Duration every;
-    private final Duration delay;
+    private final GcStandings standings;
+    private final GcReport report;
     private final Map<UUID, Long> absentSince = new HashMap<>();
     private long lastRetention;
     private volatile Waits waits = new Waits(0, List.of());
@@ -100,12 +85,12 @@ public final class Garbage {
             java.time.InstantSource clock) {
         this.log = log;
         this.watch = watch;
-        this.peers = peers;
         this.lifetimes = new Lifetimes(log, peers, shown, delay, clock);
-        this.delay = delay;
         this.collectors = new StoreCollectors(self, log, peers, clock);
         this.site = site;
         this.every = every;
+        this.standings = new GcStandings(site, watch, collectors, delay);
+        this.report = new GcReport(log, peers, lifetimes, collectors, standings);
     }
 
     public Lifetimes lifetimes() {
@@ -191,7 +176,7 @@ public final class Garbage {
         }
         lifetimes.bury(lookup, expiries);
         settle(lookup, seen, ending);
-        OptionalLong skew = skew(lookup.state(), seen);
+        OptionalLong skew = standings.skew(lookup.state(), seen);
         waits = new Waits(collectors.nowMicros(), waits(lookup, seen));
         for (Seen store : seen) {
             if (store.reachable()) {
@@ -248,19 +233,9 @@ public final class Garbage {
         return held;
     }
 
-    private OptionalLong skew(ClusterState state, List<Seen> seen) {
-        return StoreCollectors.skewMillis(seen, abandoned(state).map(Abandonment::site));
-    }
-
-    /** A site that was declared lost counts as lost here once the delay is over: it may still be heard, and ends it. */
-    private Optional<Abandonment> abandoned(ClusterState state) {
-        return state.abandoned()
-                .filter(a -> collectors.nowMicros() - a.timeMicros() >= micros(delay));
-    }
-
     /** Clocks are trusted only while every store's is known to agree with ours. */
     private boolean clockTrusted(List<Seen> seen) {
-        OptionalLong skew = skew(log.state(), seen);
+        OptionalLong skew = standings.skew(log.state(), seen);
         return skew.isPresent() && skew.getAsLong() < StoreCollectors.MAX_SKEW.toMillis();
     }
 
@@ -284,13 +259,9 @@ public final class Garbage {
         // Every expiry of the state stands at or before this index.
         long index = log.appliedIndex();
         return state.expiries().isEmpty()
-                || abandoned(state).isPresent()
-                || noOtherSite(state)
+                || standings.abandoned(state).isPresent()
+                || standings.noOtherSite(state)
                 || log.awaitProtected(index, ACKNOWLEDGED);
-    }
-
-    private boolean noOtherSite(ClusterState state) {
-        return state.mbr().filter(m -> !m.nodes(site.peer()).isEmpty()).isEmpty();
     }
 
     private void collect(RecordView lookup, Seen seen, long skew, boolean now)
@@ -298,7 +269,7 @@ public final class Garbage {
         CollectorStatusReply status = seen.status().orElseThrow();
         StoreCollectors.Store store = seen.store();
         ClusterState state = lookup.state();
-        boolean frozen = !freezes(standing(lookup, store), status).isEmpty();
+        boolean frozen = !GcStandings.freezes(standings.standing(lookup, store), status).isEmpty();
         boolean concerned = Holdings.concern(state, store.site());
         GcPacing.Step step =
                 now && status.getWorking().isEmpty()
@@ -352,7 +323,7 @@ public final class Garbage {
             return Optional.empty();
         }
         Holdings holdings = holdings(lookup);
-        OptionalLong skew = skew(lookup.state(), holdings.seen());
+        OptionalLong skew = standings.skew(lookup.state(), holdings.seen());
         return skew.isEmpty()
                 ? Optional.empty()
                 : Optional.of(known(holdings, store, skew.getAsLong()));
@@ -363,7 +334,7 @@ public final class Garbage {
                 store,
                 piece -> lifetimes.isBuried(store.site(), piece),
                 skew,
-                standing(holdings.lookup(), store));
+                standings.standing(holdings.lookup(), store));
     }
 
     private static List<GcPacing.Fossils> marks(CollectorStatusReply status, Epoch epoch) {
@@ -450,95 +421,6 @@ public final class Garbage {
         return duration.toMillis() * 1_000;
     }
 
-    // ---------------------------------------------------------------- what freezes (G4)
-
-    /** What the leader knows of a store's site. */
-    private GcStanding standing(RecordView lookup, StoreCollectors.Store store) {
-        ClusterState state = lookup.state();
-        boolean alone = abandoned(state).isPresent() || noOtherSite(state);
-        String role = role(state, store);
-        Set<String> pins = new TreeSet<>();
-        if (state.draining().isPresent()) {
-            pins.add("a switchover under way");
-        }
-        if (state.repl().mode() == ReplState.Mode.CATCHUP && !alone) {
-            pins.add("the other site, which receives what it lacks");
-        }
-        state.storageMoves().stream()
-                .filter(StorageMove::isActive)
-                .forEach(m -> pins.add("the healing of storage " + m.storage()));
-        state.reports().stream()
-                .filter(ReturnReport::isOpen)
-                .forEach(r ->
-                        pins.add(
-                                "the report of the return of site "
-                                        + r.epoch().site().word()
-                                        + ", which is not signed"));
-        return GcStanding.newBuilder()
-                .setSettled(role.equals("ACTIVE") || role.equals("STANDBY"))
-                .setRole(role)
-                .setOutOfSyncMillis(alone ? 0 : outOfSyncMillis(state))
-                .setForced(state.forcedMicros() != 0 && abandoned(state).isEmpty())
-                .addAllPins(pins)
-                .build();
-    }
-
-    /** The role of a store's site in this epoch, or what keeps it from being settled in it. */
-    private String role(ClusterState state, StoreCollectors.Store store) {
-        if (store.site() == site) {
-            return state.draining().isPresent() ? "DRAINING" : "ACTIVE";
-        }
-        List<PeerWatch.Seen> nodes =
-                watch.of(store.site()).stream().filter(PeerWatch.Seen::reachable).toList();
-        if (nodes.isEmpty()) {
-            return "SILENT";
-        }
-        for (PeerWatch.Seen node : nodes) {
-            String role = node.description().map(SiteDescription::state).orElse("UNKNOWN");
-            if (!role.equals("STANDBY")) {
-                return role;
-            }
-            if (!node.description()
-                    .flatMap(SiteDescription::epoch)
-                    .equals(Optional.of(state.epoch()))) {
-                return "STANDBY of an older epoch";
-            }
-        }
-        return "STANDBY";
-    }
-
-    /** What the log says, or silence that the log does not know of yet. */
-    private long outOfSyncMillis(ClusterState state) {
-        long now = collectors.nowMicros();
-        long recorded =
-                state.repl().mode() == ReplState.Mode.SYNC ? 0 : now - state.repl().sinceMicros();
-        long silent = now - watch.lastContactMicros().orElse(0L);
-        return Math.max(recorded, silent) / 1_000;
-    }
-
-    /** Why a sweep would be refused, as far as leader and store know now. */
-    private static List<String> freezes(GcStanding standing, CollectorStatusReply status) {
-        List<String> reasons = new ArrayList<>();
-        if (!standing.getSettled()) {
-            reasons.add("the site is " + standing.getRole() + " and not settled in this epoch");
-        }
-        if (standing.getOutOfSyncMillis() > status.getGraceMillis()) {
-            reasons.add(
-                    "replication has not been SYNC for "
-                            + standing.getOutOfSyncMillis() / 1_000
-                            + " s");
-        }
-        if (standing.getForced()) {
-            reasons.add("the epoch was forced and the other site is not reconciled");
-        }
-        Set<String> pins = new TreeSet<>(standing.getPinsList());
-        pins.addAll(status.getPinsList());
-        if (!pins.isEmpty()) {
-            reasons.add("pinned by " + String.join(", ", pins));
-        }
-        return reasons;
-    }
-
     // ---------------------------------------------------------------- for people
 
     /** Everything that is known now. */
@@ -553,95 +435,7 @@ public final class Garbage {
     }
 
     private GcView view(List<Seen> seen) throws InterruptedException {
-        RecordView lookup = RecordView.in(log.state());
-        ClusterState state = lookup.state();
-        Holdings holdings = holdings(lookup);
-        List<String> waits = new ArrayList<>();
-        OptionalLong skew = skew(state, seen);
-        if (skew.isEmpty()) {
-            waits.add("a store does not answer: its clock is not known, so nothing expires");
-        } else if (skew.getAsLong() >= StoreCollectors.MAX_SKEW.toMillis()) {
-            waits.add("clocks disagree by " + skew.getAsLong() / 1_000 + " s: nothing expires");
-        }
-        if (!state.expiries().isEmpty()
-                && abandoned(state).isEmpty()
-                && !noOtherSite(state)
-                && log.protectedIndex() < log.appliedIndex()
-                && state.repl().mode() != ReplState.Mode.SYNC) {
-            waits.add("the other site has not acknowledged the expiries: nothing is marked");
-        }
-        long kept = state.expiries().stream().filter(e -> !e.isEverywhere()).count();
-        if (kept >= ClusterState.MAX_KEPT_ELSEWHERE) {
-            waits.add(
-                    kept
-                            + " pieces are kept by one site alone, the most there may be: others"
-                            + " stay at both sites");
-        }
-        int nowhere = holdings.nowhere();
-        if (nowhere > 0) {
-            waits.add(
-                    nowhere
-                            + (nowhere == 1 ? " piece is" : " pieces are")
-                            + " to be kept by one site alone, and no store has"
-                            + (nowhere == 1 ? " it" : " them")
-                            + ": look for a storage that lost its disk (holdfast storage list)");
-        }
-        return new GcView(
-                seen.stream().map(s -> view(lookup, s)).toList(),
-                state.gcRuns().stream().map(Garbage::view).toList(),
-                state.expiries().size() - kept,
-                state.holds().size(),
-                state.abandoned().map(a -> a.site().word()).orElse(null),
-                kept,
-                waits);
-    }
-
-    private GcView.Store view(RecordView lookup, Seen seen) {
-        String site = seen.store().site().word();
-        String storage = seen.store().device().storage().toString();
-        String endpoint = seen.store().endpoint().toString();
-        if (!seen.reachable()) {
-            return new GcView.Store(
-                    site, storage, endpoint, false, "", 0, 0, List.of(), List.of(seen.problem()));
-        }
-        CollectorStatusReply status = seen.status().orElseThrow();
-        return new GcView.Store(
-                site,
-                storage,
-                endpoint,
-                true,
-                status.getRole(),
-                status.getGraceMillis() / 1_000,
-                status.getSessions(),
-                status.getRunsList().stream().map(Garbage::view).toList(),
-                freezes(standing(lookup, seen.store()), status));
-    }
-
-    private static GcView.Mark view(FossilRun run) {
-        return new GcView.Mark(
-                run.getNumber(),
-                Epoch.decode(run.getEpoch()).toString(),
-                Moment.of(run.getMadeMicros()),
-                run.getSessions(),
-                run.getConfirmedBy() != 0,
-                run.getFrames(),
-                run.getBytes());
-    }
-
-    private static GcView.Run view(GcRun run) {
-        return new GcView.Run(
-                run.id(),
-                run.site().word(),
-                run.storage().toString(),
-                run.work().name(),
-                run.epoch().toString(),
-                run.node(),
-                Moment.of(run.beganMicros()),
-                run.endedMicros() == 0 ? null : Moment.of(run.endedMicros()),
-                run.outcome(),
-                run.reasons(),
-                run.frames(),
-                run.bytes());
+        return report.view(seen, holdings(RecordView.in(log.state())));
     }
 
     public RetentionView retention() {
@@ -700,13 +494,13 @@ public final class Garbage {
             if (lasting) {
                 lifetimes.look(lookup, lookup.state().expiries());
             }
-            OptionalLong skew = skew(lookup.state(), seen);
+            OptionalLong skew = standings.skew(lookup.state(), seen);
             List<Lifetimes.Ruled> ruled =
                     lifetimes.rule(
                             lookup, collectors.nowMicros(), clockTrusted(seen), this::holding);
             List<GcPlanView.Store> stores = new ArrayList<>();
             for (Seen store : seen) {
-                stores.add(plan(lookup, store, holdings, ruled, lasting, skew.orElse(0)));
+                stores.add(report.plan(lookup, store, holdings, ruled, lasting, skew.orElse(0)));
             }
             return new GcPlanView(stores);
         } catch (InterruptedException e) {
@@ -716,97 +510,5 @@ public final class Garbage {
                     "Interrupted",
                     "Ask again: holdfast gc --dry-run");
         }
-    }
-
-    private GcPlanView.Store plan(
-            RecordView lookup,
-            Seen seen,
-            Holdings holdings,
-            List<Lifetimes.Ruled> ruled,
-            boolean lasting,
-            long skew) {
-        var store = seen.store();
-        String site = store.site().word();
-        String storage = store.device().storage().toString();
-        if (!seen.reachable()) {
-            return new GcPlanView.Store(site, storage, seen.problem(), 0, 0, List.of(), List.of());
-        }
-        Map<ExpiryFate, List<ChunkId>> fates = new LinkedHashMap<>();
-        Map<UUID, String> reasons = new HashMap<>();
-        for (Lifetimes.Ruled one : ruled) {
-            RetentionPlan.Verdict verdict = one.verdict().at(store.site());
-            if (verdict.action() != RetentionPlan.Action.GONE) {
-                fates.computeIfAbsent(new ExpiryFate(true, verdict.kind()), _ -> new ArrayList<>())
-                        .add(one.row().header());
-                reasons.put(one.row().piece(), verdict.reason());
-            }
-        }
-        Set<UUID> elsewhere = holdings.ofCounterpart(store);
-        for (Expiry expiry : lookup.state().expiries()) {
-            if (expiry.isAt(store.site())) {
-                ExpiryFate fate =
-                        holdings.fate(
-                                store,
-                                expiry,
-                                elsewhere,
-                                piece -> lifetimes.isBuried(store.site(), piece),
-                                lasting);
-                fates.computeIfAbsent(fate, _ -> new ArrayList<>()).add(expiry.header());
-                reasons.put(expiry.piece(), fate.kind() + ": " + expiry.reason());
-            }
-        }
-        ExplainRequest.Builder request =
-                ExplainRequest.newBuilder()
-                        .setOrder(collectors.order(skew))
-                        .setStanding(standing(lookup, store))
-                        .setUnknown(
-                                FateGroup.newBuilder()
-                                        .setStays(true)
-                                        .setReason(
-                                                "no catalog lists it: its job has only just ended,"
-                                                        + " or only the other site knows it"))
-                        .addAllEnded(
-                                CollectorClient.proto(
-                                        StoreCollectors.ended(
-                                                lookup.state(), collectors.nowMicros())));
-        fates.forEach((fate, ids) ->
-                request.addGroups(
-                        FateGroup.newBuilder()
-                                .setStays(fate.stays())
-                                .setReason(fate.kind())
-                                .setIds(Wire.bytes(ids))));
-        List<ExplainReply> lines = new ArrayList<>();
-        try {
-            peers.collector(store.endpoint()).explain(request, lines::add);
-        } catch (RemoteException e) {
-            return new GcPlanView.Store(
-                    site, storage, String.valueOf(e.getMessage()), 0, 0, List.of(), List.of());
-        }
-        return new GcPlanView.Store(
-                site,
-                storage,
-                "",
-                lines.getFirst().getTotals().getFrames(),
-                lines.getFirst().getTotals().getBytes(),
-                lines.stream()
-                        .filter(ExplainReply::hasGroup)
-                        .map(ExplainReply::getGroup)
-                        .map(g ->
-                                new GcPlanView.Group(
-                                        g.getOutcome(), g.getReason(), g.getFrames(), g.getBytes()))
-                        .toList(),
-                lines.stream()
-                        .filter(ExplainReply::hasPiece)
-                        .map(ExplainReply::getPiece)
-                        .map(p -> {
-                            UUID piece = Wire.uuid(p.getPiece(), "piece");
-                            return new GcPlanView.Piece(
-                                    piece,
-                                    p.getStays(),
-                                    reasons.getOrDefault(piece, p.getReason()),
-                                    p.getBytes(),
-                                    p.getOwnBytes());
-                        })
-                        .toList());
     }
 }
