@@ -1,7 +1,6 @@
 package io.holdfast.node.server;
 
 import io.holdfast.agent.wire.RemoteException;
-import io.holdfast.modeswitch.Layout;
 import io.holdfast.modeswitch.ReplicationState;
 import io.holdfast.modeswitch.SiteAckBook;
 import io.holdfast.modeswitch.SiteEvent;
@@ -13,7 +12,7 @@ import io.holdfast.node.jobs.Scheduler;
 import io.holdfast.node.record.Acknowledged;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.RecordView;
-import io.holdfast.node.site.GroupWatch;
+import io.holdfast.node.site.Membership;
 import io.holdfast.node.site.NodeSiteHandler;
 import io.holdfast.node.site.PeerWatch;
 import io.holdfast.node.site.PlannedMove;
@@ -22,13 +21,10 @@ import io.holdfast.node.site.SiteController;
 import io.holdfast.node.site.SitePorts;
 import io.holdfast.node.stores.CatalogPump;
 import io.holdfast.node.view.Views;
-import io.holdfast.replication.raft.LineageSpec;
-import io.holdfast.replication.raft.Member;
 import io.holdfast.replication.raft.RaftEvents;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.SubmitException;
 import io.holdfast.replication.site.ProtectionWatch;
-import io.holdfast.replication.site.SiteDescription;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Draining;
@@ -81,7 +77,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     private final Site site;
     private final RaftHost raft;
     private final ClusterLog log;
-    private final PeerWatch watch;
+    private final Membership membership;
     private final SiteActions actions;
     private final NodeSiteHandler handler;
     private final JobRunner jobs;
@@ -124,7 +120,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
         this.site = site;
         this.raft = raft;
         this.log = log;
-        this.watch = watch;
+        this.membership = new Membership(site, raft, log, watch, mbr);
         this.actions = actions;
         this.handler = handler;
         this.jobs = jobs;
@@ -288,7 +284,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
                         }));
         loop("protector", FAST, protector::round);
         loop("catalog-pump", FAST, this::levelCatalogs);
-        loop("adoption", SLOW, this::adopt);
+        loop("adoption", SLOW, membership::adopt);
         loop("storages", SLOW, this::tellStoragesApart);
         loop("drain", Duration.ofSeconds(1), this::takeBackDrain);
         loop("scheduler", Duration.ofSeconds(1), scheduler::round);
@@ -395,29 +391,6 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
 
     // ---------------------------------------------------------------- members
 
-    /** Brings every node that is ready into the lineage, in the layout of the active site. */
-    private void adopt() {
-        UUID lineage = log.lineage();
-        Epoch epoch = log.state().epoch();
-        if (!mbr.get().nodes(Site.WITNESS).isEmpty()) {
-            adoptStretched(lineage, epoch);
-            return;
-        }
-        for (PeerWatch.Seen peer : watch.all()) {
-            Optional<SiteDescription> description = peer.description();
-            if (!peer.reachable() || description.isEmpty() || !log.leads()) {
-                continue;
-            }
-            try {
-                adopt(lineage, epoch, peer.node(), description.get());
-            } catch (RemoteException e) {
-                LOG.info("Node {} is not adopted yet: {}", peer.node().id(), e.getMessage());
-            } catch (IOException e) {
-                LOG.warn("Node {} is not adopted yet: {}", peer.node().id(), e.getMessage());
-            }
-        }
-    }
-
     /**
      * A node has acknowledged with two storages, so one is lost, and only an entry written after that can
      * tell which. Where nobody writes, this does.
@@ -440,148 +413,6 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
         } catch (SubmitException.Unavailable | ApiException e) {
             LOG.info("Which storage of a node is alive is asked again: {}", e.getMessage());
         }
-    }
-
-    private void adopt(UUID lineage, Epoch epoch, NodeAddress node, SiteDescription description)
-            throws IOException {
-        List<Member> now = raft.members(lineage);
-        Optional<Member> member =
-                now.stream().filter(m -> m.nodeId().equals(node.id())).findFirst();
-        boolean belongs =
-                member.isPresent() && member.get().incarnation().equals(description.incarnation());
-        Member next = layout(mbr.get(), site, now, node, description);
-        if (!isReady(description, epoch) || belongs && (member.get().voter() || !next.voter())) {
-            return;
-        }
-        if (member.isPresent() && !belongs) {
-            LOG.warn("Node {} lost its storage; it is added again as a new member", node.id());
-        }
-        List<Member> members = new ArrayList<>(now);
-        members.removeIf(m -> m.nodeId().equals(node.id()));
-        members.add(next);
-        if (!belongs) {
-            watch.client(node).openLineage(new LineageSpec(lineage, members), epoch, true);
-        }
-        // In one step also for a lost storage: without it, the active site might have no majority.
-        raft.addMember(lineage, next);
-        LOG.info("Node {} is adopted as {}", node.id(), next.voter() ? "voter" : "listener");
-    }
-
-    private boolean isReady(SiteDescription description, Epoch epoch) {
-        boolean ours = description.site() == site;
-        boolean rests =
-                switch (description.state()) {
-                    case "STANDBY", "WITNESS" -> true;
-                    case "ACTIVE", "AWAIT_CONFIRM" -> ours;
-                    default -> false;
-                };
-        return rests
-                && description.admitted()
-                && description.promise().filter(p -> p.compareTo(epoch) <= 0).isPresent();
-    }
-
-    /**
-     * In P3 every node votes, and all that are missing become voters in one step, so that no place has
-     * a majority on the way. Until then the lineage is the own site's, and P2 applies.
-     */
-    private void adoptStretched(UUID lineage, Epoch epoch) {
-        List<Member> now = raft.members(lineage);
-        List<Member> missing = new ArrayList<>();
-        List<NodeAddress> nodes = new ArrayList<>();
-        boolean stretched = GroupWatch.isStretched(mbr.get(), now);
-        for (PeerWatch.Seen peer : watch.all()) {
-            Optional<SiteDescription> description = peer.description();
-            boolean there =
-                    description.isPresent()
-                            && now.stream()
-                                    .anyMatch(m ->
-                                            m.nodeId().equals(peer.node().id())
-                                                    && m.incarnation()
-                                                            .equals(
-                                                                    description
-                                                                            .get()
-                                                                            .incarnation()));
-            if (there) {
-                if (peer.reachable() && isReady(description.get(), epoch)) {
-                    reopen(peer.node(), description.get(), new LineageSpec(lineage, now), epoch);
-                }
-                continue;
-            }
-            if (peer.reachable() && description.isPresent() && isReady(description.get(), epoch)) {
-                missing.add(
-                        SiteActions.member(
-                                peer.node(),
-                                description.get(),
-                                true,
-                                votes(peer.node(), description.get().site())));
-                nodes.add(peer.node());
-            } else if (!stretched) {
-                return; // all or none
-            }
-        }
-        if (missing.isEmpty() || !log.leads()) {
-            return;
-        }
-        List<Member> members = new ArrayList<>(now);
-        missing.forEach(a -> members.removeIf(m -> m.nodeId().equals(a.nodeId())));
-        members.addAll(missing);
-        try {
-            for (NodeAddress node : nodes) {
-                watch.client(node).openLineage(new LineageSpec(lineage, members), epoch, true);
-            }
-            raft.addMembers(lineage, missing);
-            LOG.info("Adopted as voters: {}", missing);
-        } catch (RemoteException e) {
-            LOG.info("Not adopted yet: {}", e.getMessage());
-        } catch (IOException e) {
-            LOG.warn("Not adopted yet: {}", e.getMessage());
-        }
-    }
-
-    /** It had left the lineage for a fork, and is back: it goes on with the log that it closed. */
-    private void reopen(
-            NodeAddress node, SiteDescription description, LineageSpec spec, Epoch epoch) {
-        if (description.lineage().equals(Optional.of(spec.lineage()))) {
-            return;
-        }
-        try {
-            watch.client(node).openLineage(spec, epoch, true);
-            LOG.info("Node {} is back in lineage {}", node.id(), spec.lineage());
-        } catch (RemoteException e) {
-            LOG.info("Node {} is not back yet: {}", node.id(), e.getMessage());
-        }
-    }
-
-    /** The active site leads, then the other one; the witness when nobody else can. */
-    private int votes(NodeAddress node, Site of) {
-        if (of == Site.WITNESS) {
-            return 0;
-        }
-        return of == site ? 1 + SiteActions.priority(mbr.get().nodes(site), node.id()) : 1;
-    }
-
-    /** How a node belongs to a lineage of P2, beside those who do now. */
-    static Member layout(
-            Mbr mbr, Site site, List<Member> now, NodeAddress node, SiteDescription description) {
-        if (description.site() == site) {
-            return SiteActions.member(
-                    node, description, true, SiteActions.priority(mbr.nodes(site), node.id()));
-        }
-        List<Member> others = now.stream().filter(m -> !m.nodeId().equals(node.id())).toList();
-        boolean voter =
-                Layout.passiveMayVote(
-                        mbr.nodes(site.peer()).size(),
-                        voters(mbr, site, others),
-                        voters(mbr, site.peer(), others));
-        return SiteActions.member(node, description, voter, 0);
-    }
-
-    private static int voters(Mbr mbr, Site of, List<Member> members) {
-        return (int)
-                members.stream()
-                        .filter(Member::voter)
-                        .filter(m -> mbr.siteOf(m.nodeId()).equals(Optional.of(of)))
-                        .count();
     }
 
     // ---------------------------------------------------------------- planned moves

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.modeswitch.SiteAck;
 import io.holdfast.modeswitch.SiteAckBook;
 import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.site.Membership;
 import io.holdfast.replication.raft.Member;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.site.MachineReport;
@@ -97,7 +98,7 @@ class LeaderServicesTest {
     private static Member adopted(Mbr mbr, List<Member> now, String node) {
         NodeAddress address = mbr.node(node).orElseThrow();
         Site of = mbr.siteOf(node).orElseThrow();
-        return LeaderServices.layout(mbr, Site.LOCAL, now, address, standby(node, of));
+        return Membership.layout(mbr, Site.LOCAL, now, address, standby(node, of));
     }
 
     /** Two and two voters would leave local without a majority of its own when DR is lost. */
