@@ -1,27 +1,17 @@
 package io.holdfast.node.server;
 
 import io.holdfast.agent.AlarmKeeper;
-import io.holdfast.agent.Alarms;
 import io.holdfast.agent.FileAccess;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.epoch.UnadmittedException;
-import io.holdfast.agent.storage.CollectorService;
-import io.holdfast.agent.storage.StorageClient;
-import io.holdfast.agent.storage.StorageLimits;
-import io.holdfast.agent.storage.StorageService;
 import io.holdfast.agent.tls.ChannelCache;
 import io.holdfast.agent.tls.GrpcServerHost;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.RevocationList;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.catalog.CatalogDatabase;
-import io.holdfast.catalog.CatalogDatabaseConfig;
-import io.holdfast.catalog.CatalogService;
-import io.holdfast.catalog.PieceGate;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.Verifier;
 import io.holdfast.chunk.folder.FolderChunkStore;
-import io.holdfast.chunk.gc.GcState;
 import io.holdfast.modeswitch.Profile;
 import io.holdfast.modeswitch.SiteConfig;
 import io.holdfast.modeswitch.SiteRole;
@@ -38,7 +28,6 @@ import io.holdfast.node.jobs.Protector;
 import io.holdfast.node.jobs.Scheduler;
 import io.holdfast.node.jobs.Successors;
 import io.holdfast.node.lifetime.Garbage;
-import io.holdfast.node.lifetime.Lifetimes;
 import io.holdfast.node.record.Acknowledgements;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.MbrFile;
@@ -53,7 +42,6 @@ import io.holdfast.node.service.LeaderView;
 import io.holdfast.node.service.Metrics;
 import io.holdfast.node.service.NodeService;
 import io.holdfast.node.service.Status;
-import io.holdfast.node.site.FaultPoint;
 import io.holdfast.node.site.GroupWatch;
 import io.holdfast.node.site.NodeSiteHandler;
 import io.holdfast.node.site.PeerWatch;
@@ -64,9 +52,7 @@ import io.holdfast.node.site.StateFollower;
 import io.holdfast.node.stores.CatalogPump;
 import io.holdfast.node.stores.DiskWatch;
 import io.holdfast.node.stores.Shipping;
-import io.holdfast.node.stores.StorageMoves;
 import io.holdfast.node.stores.StoreCare;
-import io.holdfast.node.stores.StoreCollectors;
 import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.node.view.RecordLog;
 import io.holdfast.replication.raft.RaftEvents;
@@ -78,10 +64,7 @@ import io.holdfast.replication.site.MachineReport;
 import io.holdfast.replication.site.NodeStatus;
 import io.holdfast.replication.site.SiteAckSender;
 import io.holdfast.replication.site.SiteService;
-import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.RecordEvent;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Mbr;
@@ -98,7 +81,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -107,7 +89,6 @@ import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -224,7 +205,7 @@ final class NodeServer implements AutoCloseable {
                                         admission.admit();
                                     }
                                 }));
-        Fan events = new Fan();
+        RaftFan events = new RaftFan();
         events.to(new RecordLog(clock));
         events.to(
                 new RaftEvents() {
@@ -277,7 +258,8 @@ final class NodeServer implements AutoCloseable {
         actions.closedState().ifPresent(log::remember);
 
         // Bytes and catalog.
-        Optional<FolderChunkStore> folder = openStore(ownStore);
+        DataServers data = new DataServers(config, started::add);
+        Optional<FolderChunkStore> folder = data.openStore(ownStore);
         Optional<ChunkStore> store = folder.map(s -> s);
         Optional<TlsMaterial> storageTls = Optional.empty();
         if (store.isPresent()) {
@@ -315,24 +297,25 @@ final class NodeServer implements AutoCloseable {
                                     config.data().resolve("ship"),
                                     clock));
             care = Optional.of(own);
-            serveStorage(
+            data.serveStorage(
                     folder.get(),
                     own.verifier(),
                     storageTls.orElseThrow(),
                     guard,
                     cluster,
                     alarms,
-                    epoch -> here(epoch, log, controllerRef.get(), rehearsalsRef.get()));
+                    epoch ->
+                            DataServers.here(epoch, log, controllerRef.get(), rehearsalsRef.get()));
         }
         Optional<CatalogDatabase> catalog = Optional.empty();
         if (config.is(NodeConfig.CATALOG_SERVER)) {
             catalog =
                     Optional.of(
-                            serveCatalog(
+                            data.serveCatalog(
                                     tls,
                                     guard,
                                     cluster,
-                                    gate(store, peers, log, site, controllerRef::get),
+                                    DataServers.gate(store, peers, log, site, controllerRef::get),
                                     alarms,
                                     fatal));
         }
@@ -446,7 +429,8 @@ final class NodeServer implements AutoCloseable {
                                 Stream.of(
                                                 pump.setAside().stream().map(Fact.SetAside::new),
                                                 garbage.waits().stream(),
-                                                folder.stream().map(s -> index(config, s)))
+                                                folder.stream()
+                                                        .map(s -> DataServers.index(config, s)))
                                         .<Fact>flatMap(facts -> facts)
                                         .toList(),
                         alarms,
@@ -695,202 +679,6 @@ final class NodeServer implements AutoCloseable {
         JsonView view = new JsonView(json, "resources");
         List<JsonView> items = json instanceof Json.Arr ? view.list() : view.list("resources");
         return items.stream().map(ResourceFormat::fromJson).toList();
-    }
-
-    // ---------------------------------------------------------------- storage and catalog
-
-    private static Fact index(NodeConfig config, ChunkStore store) {
-        ChunkStore.Usage usage = store.usage();
-        return new Fact.Index(config.node(), usage.frames(), usage.freeFrames());
-    }
-
-    private Optional<FolderChunkStore> openStore(OwnStore ownStore)
-            throws IOException, ConfigException {
-        if (!config.is(NodeConfig.STORAGE)) {
-            return Optional.empty();
-        }
-        FolderChunkStore store =
-                FolderChunkStore.open(
-                        ownStore.folder(),
-                        new FolderChunkStore.Options(
-                                FolderChunkStore.Options.DEFAULT.packBytes(),
-                                new GcState.Config(
-                                        config.collection().grace(), StoreCollectors.MAX_SKEW)));
-        own(store);
-        ownStore.remember(store.incarnation());
-        store.findings().forEach(f -> LOG.warn("Store {}: {}", config.data(), f));
-        return Optional.of(store);
-    }
-
-    /** What this node knows of its site, for the collector of its store (G4). */
-    private static CollectorService.Local here(
-            Epoch epoch, ClusterLog log, SiteController controller, Rehearsals rehearsals) {
-        if (controller == null || rehearsals == null) {
-            return new CollectorService.Local(false, "BOOT", Set.of());
-        }
-        String role = controller.role();
-        boolean settled =
-                (role.equals("ACTIVE") || role.equals("STANDBY"))
-                        && log.state().epoch().equals(epoch);
-        return new CollectorService.Local(
-                settled,
-                settled || !(role.equals("ACTIVE") || role.equals("STANDBY"))
-                        ? role
-                        : role + " in epoch " + log.state().epoch(),
-                rehearsals.isUnderWay() ? Set.of("a rehearsal") : Set.of());
-    }
-
-    private void serveStorage(
-            FolderChunkStore store,
-            Verifier verifier,
-            TlsMaterial tls,
-            EpochGuard guard,
-            UUID cluster,
-            Alarms alarms,
-            Function<Epoch, CollectorService.Local> here)
-            throws IOException {
-        Set<String> devices = Set.copyOf(config.devices());
-        StorageService service =
-                own(
-                        new StorageService(
-                                store,
-                                guard,
-                                tls,
-                                () -> devices,
-                                StorageLimits.DEFAULT.sessionIdle(
-                                        config.collection().sessionIdle()),
-                                alarms));
-        CollectorService collector =
-                own(
-                        new CollectorService(
-                                store,
-                                verifier,
-                                service,
-                                guard,
-                                cluster,
-                                here,
-                                InstantSource.system(),
-                                alarms));
-        own(
-                GrpcServerHost.builder(tls)
-                        .listen(address(config.listen().storage().orElseThrow()))
-                        .service(service, StorageService.ROLES)
-                        .service(collector, CollectorService.ROLES)
-                        .start());
-    }
-
-    /**
-     * Rows are applied only once the piece is durable at this site, wherever its storage runs. A piece
-     * that was lost with its storage never will be, nor may one that has expired; their rows must not
-     * hold up those behind them.
-     */
-    private static PieceGate gate(
-            Optional<ChunkStore> store,
-            Peers peers,
-            ClusterLog log,
-            Site site,
-            Supplier<SiteController> controller) {
-        PieceGate durable = durableAt(store, peers, log, site);
-        return header ->
-                durable.isDurable(header)
-                        || StorageMoves.isLost(log.state(), header)
-                        || isStandby(controller.get())
-                                && Lifetimes.isExpired(log.state(), header, site);
-    }
-
-    private static boolean isStandby(SiteController controller) {
-        return controller != null && controller.role().equals("STANDBY");
-    }
-
-    private static PieceGate durableAt(
-            Optional<ChunkStore> store, Peers peers, ClusterLog log, Site site) {
-        if (store.isPresent()) {
-            return store.get()::holds;
-        }
-        return header -> {
-            RecordView lookup = RecordView.in(log.state());
-            for (var device : lookup.devices()) {
-                Optional<Endpoint> endpoint = lookup.at(device.storage(), site);
-                if (endpoint.isPresent()) {
-                    StorageClient storage = peers.storage(endpoint.get());
-                    if (Protector.holds(storage, new UUID(0, 0), header)) {
-                        return true;
-                    }
-                }
-            }
-            return false;
-        };
-    }
-
-    private CatalogDatabase serveCatalog(
-            TlsMaterial tls,
-            EpochGuard guard,
-            UUID cluster,
-            PieceGate gate,
-            Alarms alarms,
-            Consumer<String> fatal)
-            throws IOException {
-        NodeConfig.Catalog catalog = config.catalog().orElseThrow();
-        Path home = Files.createDirectories(config.data().resolve("catalog"));
-        // Where SQLite's driver unpacks its native part: the system's folder may forbid programs.
-        System.setProperty("org.sqlite.tmpdir", home.toString());
-        CatalogDatabaseConfig databaseConfig =
-                catalog.mariaDb().isEmpty()
-                        ? CatalogDatabaseConfig.embedded(home)
-                        : CatalogDatabaseConfig.of(
-                                catalog.mariaDb().get().url(),
-                                catalog.mariaDb().get().user(),
-                                Files.readAllLines(catalog.mariaDb().get().passwordFile())
-                                        .getFirst());
-        CatalogDatabase database = own(CatalogDatabase.open(databaseConfig, FaultPoint.catalog()));
-        database.onBroken(why -> fatal.accept("The catalog must be opened again: " + why));
-        own(
-                GrpcServerHost.builder(tls)
-                        .listen(address(config.listen().catalog().orElseThrow()))
-                        .service(
-                                new CatalogService(database, cluster, guard, gate, alarms),
-                                Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR))
-                        .start());
-        return database;
-    }
-
-    // ---------------------------------------------------------------- small wires
-
-    /** Passes Raft's events on to parts that are made after Raft has started. */
-    private static final class Fan implements RaftEvents {
-        private final Set<RaftEvents> targets =
-                java.util.Collections.synchronizedSet(new LinkedHashSet<>());
-
-        void to(RaftEvents target) {
-            targets.add(target);
-        }
-
-        private List<RaftEvents> all() {
-            synchronized (targets) {
-                return List.copyOf(targets);
-            }
-        }
-
-        @Override
-        public void applied(UUID lineage, long term, long index, ClusterState state) {
-            all().forEach(t -> t.applied(lineage, term, index, state));
-        }
-
-        @Override
-        public void changed(
-                UUID lineage, ClusterState state, long timeMicros, List<RecordEvent> events) {
-            all().forEach(t -> t.changed(lineage, state, timeMicros, events));
-        }
-
-        @Override
-        public void leaderReady(UUID lineage, long term) {
-            all().forEach(t -> t.leaderReady(lineage, term));
-        }
-
-        @Override
-        public void notLeader(UUID lineage) {
-            all().forEach(t -> t.notLeader(lineage));
-        }
     }
 
     @Override

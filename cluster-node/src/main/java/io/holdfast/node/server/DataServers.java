@@ -1,0 +1,226 @@
+package io.holdfast.node.server;
+
+import io.holdfast.agent.Alarms;
+import io.holdfast.agent.epoch.EpochGuard;
+import io.holdfast.agent.storage.CollectorService;
+import io.holdfast.agent.storage.StorageClient;
+import io.holdfast.agent.storage.StorageLimits;
+import io.holdfast.agent.storage.StorageService;
+import io.holdfast.agent.tls.GrpcServerHost;
+import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.catalog.CatalogDatabase;
+import io.holdfast.catalog.CatalogDatabaseConfig;
+import io.holdfast.catalog.CatalogService;
+import io.holdfast.catalog.PieceGate;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.Verifier;
+import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.chunk.gc.GcState;
+import io.holdfast.node.config.ConfigException;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.OwnStore;
+import io.holdfast.node.jobs.Protector;
+import io.holdfast.node.lifetime.Lifetimes;
+import io.holdfast.node.record.ClusterLog;
+import io.holdfast.node.record.Peers;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.node.rehearsal.Rehearsals;
+import io.holdfast.node.site.FaultPoint;
+import io.holdfast.node.site.SiteController;
+import io.holdfast.node.stores.StorageMoves;
+import io.holdfast.node.stores.StoreCollectors;
+import io.holdfast.node.view.Needs.Fact;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Opens and serves the chunk store and the catalog of a node that has these roles. */
+final class DataServers {
+    private static final Logger LOG = LoggerFactory.getLogger(DataServers.class);
+
+    private final NodeConfig config;
+    private final Consumer<AutoCloseable> started;
+
+    /** @param started is given each part that must be closed when the node ends */
+    DataServers(NodeConfig config, Consumer<AutoCloseable> started) {
+        this.config = config;
+        this.started = started;
+    }
+
+    static Fact index(NodeConfig config, ChunkStore store) {
+        ChunkStore.Usage usage = store.usage();
+        return new Fact.Index(config.node(), usage.frames(), usage.freeFrames());
+    }
+
+    Optional<FolderChunkStore> openStore(OwnStore ownStore) throws IOException, ConfigException {
+        if (!config.is(NodeConfig.STORAGE)) {
+            return Optional.empty();
+        }
+        FolderChunkStore store =
+                FolderChunkStore.open(
+                        ownStore.folder(),
+                        new FolderChunkStore.Options(
+                                FolderChunkStore.Options.DEFAULT.packBytes(),
+                                new GcState.Config(
+                                        config.collection().grace(), StoreCollectors.MAX_SKEW)));
+        own(store);
+        ownStore.remember(store.incarnation());
+        store.findings().forEach(f -> LOG.warn("Store {}: {}", config.data(), f));
+        return Optional.of(store);
+    }
+
+    /** What this node knows of its site, for the collector of its store (G4). */
+    static CollectorService.Local here(
+            Epoch epoch, ClusterLog log, SiteController controller, Rehearsals rehearsals) {
+        if (controller == null || rehearsals == null) {
+            return new CollectorService.Local(false, "BOOT", Set.of());
+        }
+        String role = controller.role();
+        boolean settled =
+                (role.equals("ACTIVE") || role.equals("STANDBY"))
+                        && log.state().epoch().equals(epoch);
+        return new CollectorService.Local(
+                settled,
+                settled || !(role.equals("ACTIVE") || role.equals("STANDBY"))
+                        ? role
+                        : role + " in epoch " + log.state().epoch(),
+                rehearsals.isUnderWay() ? Set.of("a rehearsal") : Set.of());
+    }
+
+    void serveStorage(
+            FolderChunkStore store,
+            Verifier verifier,
+            TlsMaterial tls,
+            EpochGuard guard,
+            UUID cluster,
+            Alarms alarms,
+            Function<Epoch, CollectorService.Local> here)
+            throws IOException {
+        Set<String> devices = Set.copyOf(config.devices());
+        StorageService service =
+                own(
+                        new StorageService(
+                                store,
+                                guard,
+                                tls,
+                                () -> devices,
+                                StorageLimits.DEFAULT.sessionIdle(
+                                        config.collection().sessionIdle()),
+                                alarms));
+        CollectorService collector =
+                own(
+                        new CollectorService(
+                                store,
+                                verifier,
+                                service,
+                                guard,
+                                cluster,
+                                here,
+                                InstantSource.system(),
+                                alarms));
+        own(
+                GrpcServerHost.builder(tls)
+                        .listen(address(config.listen().storage().orElseThrow()))
+                        .service(service, StorageService.ROLES)
+                        .service(collector, CollectorService.ROLES)
+                        .start());
+    }
+
+    /**
+     * Rows are applied only once the piece is durable at this site, wherever its storage runs. A piece
+     * that was lost with its storage never will be, nor may one that has expired; their rows must not
+     * hold up those behind them.
+     */
+    static PieceGate gate(
+            Optional<ChunkStore> store,
+            Peers peers,
+            ClusterLog log,
+            Site site,
+            Supplier<SiteController> controller) {
+        PieceGate durable = durableAt(store, peers, log, site);
+        return header ->
+                durable.isDurable(header)
+                        || StorageMoves.isLost(log.state(), header)
+                        || isStandby(controller.get())
+                                && Lifetimes.isExpired(log.state(), header, site);
+    }
+
+    private static boolean isStandby(SiteController controller) {
+        return controller != null && controller.role().equals("STANDBY");
+    }
+
+    private static PieceGate durableAt(
+            Optional<ChunkStore> store, Peers peers, ClusterLog log, Site site) {
+        if (store.isPresent()) {
+            return store.get()::holds;
+        }
+        return header -> {
+            RecordView lookup = RecordView.in(log.state());
+            for (var device : lookup.devices()) {
+                Optional<Endpoint> endpoint = lookup.at(device.storage(), site);
+                if (endpoint.isPresent()) {
+                    StorageClient storage = peers.storage(endpoint.get());
+                    if (Protector.holds(storage, new UUID(0, 0), header)) {
+                        return true;
+                    }
+                }
+            }
+            return false;
+        };
+    }
+
+    CatalogDatabase serveCatalog(
+            TlsMaterial tls,
+            EpochGuard guard,
+            UUID cluster,
+            PieceGate gate,
+            Alarms alarms,
+            Consumer<String> fatal)
+            throws IOException {
+        NodeConfig.Catalog catalog = config.catalog().orElseThrow();
+        Path home = Files.createDirectories(config.data().resolve("catalog"));
+        // Where SQLite's driver unpacks its native part: the system's folder may forbid programs.
+        System.setProperty("org.sqlite.tmpdir", home.toString());
+        CatalogDatabaseConfig databaseConfig =
+                catalog.mariaDb().isEmpty()
+                        ? CatalogDatabaseConfig.embedded(home)
+                        : CatalogDatabaseConfig.of(
+                                catalog.mariaDb().get().url(),
+                                catalog.mariaDb().get().user(),
+                                Files.readAllLines(catalog.mariaDb().get().passwordFile())
+                                        .getFirst());
+        CatalogDatabase database = own(CatalogDatabase.open(databaseConfig, FaultPoint.catalog()));
+        database.onBroken(why -> fatal.accept("The catalog must be opened again: " + why));
+        own(
+                GrpcServerHost.builder(tls)
+                        .listen(address(config.listen().catalog().orElseThrow()))
+                        .service(
+                                new CatalogService(database, cluster, guard, gate, alarms),
+                                Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR))
+                        .start());
+        return database;
+    }
+
+    private InetSocketAddress address(int port) {
+        return new InetSocketAddress(config.listen().host(), port);
+    }
+
+    private <T extends AutoCloseable> T own(T part) {
+        started.accept(part);
+        return part;
+    }
+}
