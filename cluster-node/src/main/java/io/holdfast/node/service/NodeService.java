@@ -58,7 +58,6 @@ import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,15 +80,11 @@ public final class NodeService implements NodeApi {
     private static final Set<String> SANDBOX_ROLES =
             Set.of(NodeConfig.STORAGE, NodeConfig.CATALOG_SERVER);
 
-    /** How long a write waits for a leader: a lease, and an election after it. */
-    private static final Duration ELECTION = Duration.ofSeconds(12);
-
     private final String self;
     private final ClusterLog log;
     private final SiteController site;
     private final JobJournal journal;
     private final Status status;
-    private final Acknowledgements acks;
     private final Metrics metrics;
     private final Rehearsals rehearsals;
     private final StorageMoves storages;
@@ -100,7 +95,7 @@ public final class NodeService implements NodeApi {
     private final PieceService pieces;
     private final JobService work;
     private final Function<Endpoint, NodeApi> nodes;
-    private final AtLeader atLeader = new AtLeader(new Leadership(), ELECTION);
+    private final Serving serving;
     private final MovesSentOn movesSentOn = new MovesSentOn();
 
     public NodeService(
@@ -125,7 +120,7 @@ public final class NodeService implements NodeApi {
         this.site = site;
         this.journal = journal;
         this.status = status;
-        this.acks = acks;
+        this.serving = new Serving(self, log, site, acks, nodes);
         this.metrics = metrics;
         this.rehearsals = rehearsals;
         this.storages = new StorageMoves(log, peers);
@@ -138,108 +133,6 @@ public final class NodeService implements NodeApi {
                 new JobService(
                         this::lookup, log, jobs, journal, protector, acks, pieces, clock, random);
         this.nodes = nodes;
-    }
-
-    // ---------------------------------------------------------------- who serves
-
-    private static boolean isSentOn() {
-        return Caller.current().map(Caller::forwardedBy).isPresent();
-    }
-
-    /** The leader of the active site, when that is another node which may be asked for us. */
-    private Optional<NodeApi> leader() {
-        if (site.serves() || isSentOn()) {
-            return Optional.empty();
-        }
-        return site.activeLeader()
-                .filter(id -> !id.equals(self))
-                .flatMap(id -> log.state().mbr().flatMap(mbr -> mbr.node(id)))
-                .map(node -> nodes.apply(Endpoint.of(node.host(), node.restPort())));
-    }
-
-    private <T> T write(Function<NodeApi, T> there, java.util.function.Supplier<T> here) {
-        return atLeader.write(there, here);
-    }
-
-    /**
-     * Writes what the cluster's ack policy binds, here or at the leader, and says how safe it is. What can
-     * not be PROTECTED now is refused where the policy asks for protection.
-     */
-    private <T> Saved<T> save(
-            String what, Function<NodeApi, Saved<T>> there, java.util.function.Supplier<T> here) {
-        return write(
-                there,
-                () -> {
-                    acks.require(what);
-                    return saved(true, log.noting(here));
-                });
-    }
-
-    /** The same for what deals with the loss of a site or a store: no policy stands in its way. */
-    private <T> Saved<T> saveAnyway(
-            Function<NodeApi, Saved<T>> there, java.util.function.Supplier<T> here) {
-        return write(there, () -> saved(false, log.noting(here)));
-    }
-
-    private <T> Saved<T> saved(boolean binds, ClusterLog.Did<T> did) {
-        return acks.saved(did.lineage(), did.index(), binds, did.result());
-    }
-
-    private final class Leadership implements AtLeader.Site {
-        @Override
-        public boolean serves() {
-            return site.serves();
-        }
-
-        @Override
-        public Optional<NodeApi> leader() {
-            return NodeService.this.leader();
-        }
-
-        @Override
-        public boolean mayHaveOneSoon() {
-            return !isSentOn() && site.role().equals("ACTIVE");
-        }
-
-        @Override
-        public ApiException cannotServe() {
-            return NodeService.this.cannotServe();
-        }
-    }
-
-    private ApiException cannotServe() {
-        boolean active = site.role().equals("ACTIVE");
-        return new ApiException(
-                active ? ApiException.Kind.UNAVAILABLE : ApiException.Kind.REFUSED,
-                "Refused at node "
-                        + self
-                        + ": its site is "
-                        + site.role()
-                        + " in epoch "
-                        + site.epoch()
-                        + (active ? ", and no leader is known" : ""),
-                active
-                        ? "Try again when a leader is elected; see: holdfast status"
-                        : "Send it to a node of site " + site.epoch().site().word(),
-                site.epoch().toString(),
-                site.role(),
-                null);
-    }
-
-    /** Reads what the leader knows best; here when it cannot be asked. */
-    private <T> T read(Function<NodeApi, T> there, java.util.function.Supplier<T> here) {
-        Optional<NodeApi> leader = leader();
-        if (leader.isPresent()) {
-            try {
-                return there.apply(leader.get());
-            } catch (ApiException e) {
-                if (e.kind() != ApiException.Kind.UNAVAILABLE
-                        && e.kind() != ApiException.Kind.UNKNOWN) {
-                    throw e;
-                }
-            }
-        }
-        return here.get();
     }
 
     /** @throws ApiException UNAVAILABLE while this node has not received the cluster's record */
@@ -277,17 +170,17 @@ public final class NodeService implements NodeApi {
 
     @Override
     public List<ResourceView> resources(@Nullable String type) {
-        return read(leader -> leader.resources(type), () -> resources.resources(type));
+        return serving.read(leader -> leader.resources(type), () -> resources.resources(type));
     }
 
     @Override
     public List<ClientView> clients() {
-        return read(NodeApi::clients, resources::clients);
+        return serving.read(NodeApi::clients, resources::clients);
     }
 
     @Override
     public Saved<ResourceView> putResource(ResourceView view) {
-        return save(
+        return serving.save(
                 "the write of " + view.type() + " " + view.name(),
                 leader -> leader.putResource(view),
                 () -> resources.put(view));
@@ -295,7 +188,7 @@ public final class NodeService implements NodeApi {
 
     @Override
     public Saved<UUID> deleteResource(UUID id) {
-        return save(
+        return serving.save(
                 "the deletion of resource " + id,
                 leader -> leader.deleteResource(id),
                 () -> resources.delete(id));
@@ -303,12 +196,12 @@ public final class NodeService implements NodeApi {
 
     @Override
     public ForecastView forecast(Requests.Changes changes) {
-        return write(leader -> leader.forecast(changes), () -> resources.forecast(changes));
+        return serving.write(leader -> leader.forecast(changes), () -> resources.forecast(changes));
     }
 
     @Override
     public Saved<List<ResourceView>> change(Requests.Changes changes) {
-        return save(
+        return serving.save(
                 "the changes of the record",
                 leader -> leader.change(changes),
                 () -> resources.change(changes));
@@ -323,12 +216,14 @@ public final class NodeService implements NodeApi {
 
     @Override
     public JobView startBackup(Requests.Backup request) {
-        return write(leader -> leader.startBackup(request), () -> work.backup(request, false));
+        return serving.write(
+                leader -> leader.startBackup(request), () -> work.backup(request, false));
     }
 
     /** Starts a backup that is due, and leaves a FAILED job where the ack policy forbids it. */
     public JobView startScheduled(Requests.Backup request) {
-        return write(leader -> leader.startBackup(request), () -> work.backup(request, true));
+        return serving.write(
+                leader -> leader.startBackup(request), () -> work.backup(request, true));
     }
 
     /** Under ack policy protection no backup begins that cannot become green now. */
@@ -338,17 +233,17 @@ public final class NodeService implements NodeApi {
 
     @Override
     public JobView startRestore(Requests.Restore request) {
-        return write(leader -> leader.startRestore(request), () -> work.restore(request));
+        return serving.write(leader -> leader.startRestore(request), () -> work.restore(request));
     }
 
     @Override
     public List<JobView> jobs(Requests.JobFilter filter) {
-        return read(leader -> leader.jobs(filter), () -> work.jobs(filter));
+        return serving.read(leader -> leader.jobs(filter), () -> work.jobs(filter));
     }
 
     @Override
     public JobView job(UUID id) {
-        return withLogsElsewhere(read(leader -> leader.job(id), () -> work.job(id)));
+        return withLogsElsewhere(serving.read(leader -> leader.job(id), () -> work.job(id)));
     }
 
     /** Adds what other nodes heard of a job that this process did not follow to its end. */
@@ -384,29 +279,29 @@ public final class NodeService implements NodeApi {
 
     @Override
     public JobView cancelJob(UUID id) {
-        return write(leader -> leader.cancelJob(id), () -> work.cancel(id));
+        return serving.write(leader -> leader.cancelJob(id), () -> work.cancel(id));
     }
 
     // ---------------------------------------------------------------- pieces
 
     @Override
     public List<PieceView> pieces(Requests.PieceFilter filter) {
-        return read(leader -> leader.pieces(filter), () -> pieces.pieces(filter));
+        return serving.read(leader -> leader.pieces(filter), () -> pieces.pieces(filter));
     }
 
     @Override
     public PieceView piece(UUID id) {
-        return read(leader -> leader.piece(id), () -> pieces.piece(id));
+        return serving.read(leader -> leader.piece(id), () -> pieces.piece(id));
     }
 
     @Override
     public SealedPiece sealedPiece(UUID id) {
-        return read(leader -> leader.sealedPiece(id), () -> pieces.sealedPiece(id));
+        return serving.read(leader -> leader.sealedPiece(id), () -> pieces.sealedPiece(id));
     }
 
     @Override
     public List<EntryView> ls(Requests.Listing request) {
-        return read(leader -> leader.ls(request), () -> pieces.ls(request));
+        return serving.read(leader -> leader.ls(request), () -> pieces.ls(request));
     }
 
     // ---------------------------------------------------------------- sites
@@ -428,7 +323,7 @@ public final class NodeService implements NodeApi {
 
     @Override
     public Saved<StatusView> autoFailover(Requests.AutoFailover request) {
-        return write(
+        return serving.write(
                 leader -> leader.autoFailover(request),
                 () -> {
                     if (status.status().autoFailover() == null) {
@@ -459,7 +354,7 @@ public final class NodeService implements NodeApi {
 
     /** Writes what no policy binds, and shows the cluster as it is once that is acknowledged. */
     private Saved<StatusView> told(Command command) {
-        return saved(false, log.noting(() -> log.submit(command))).with(status.status());
+        return serving.saved(false, log.noting(() -> log.submit(command))).with(status.status());
     }
 
     @Override
@@ -470,14 +365,14 @@ public final class NodeService implements NodeApi {
         } catch (FormatException e) {
             throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
         }
-        return write(
+        return serving.write(
                 leader -> leader.ackPolicy(request),
                 () -> told(new Command.SetAckPolicy(policy, request.operator(), request.reason())));
     }
 
     @Override
     public SwitchoverView switchover(Requests.Switchover request) {
-        return write(
+        return serving.write(
                 leader ->
                         movesSentOn.sendOn(
                                 request.operation(), leader, () -> leader.switchover(request)),
@@ -509,7 +404,7 @@ public final class NodeService implements NodeApi {
 
     @Override
     public MoveView move(UUID operation) {
-        return (isSentOn() ? Optional.<MoveView>empty() : movesSentOn.look(operation))
+        return (Serving.isSentOn() ? Optional.<MoveView>empty() : movesSentOn.look(operation))
                 .or(() -> site.move(operation))
                 .orElseThrow(() ->
                         new ApiException(
@@ -523,7 +418,7 @@ public final class NodeService implements NodeApi {
 
     @Override
     public ReconcileView reconcileReport() {
-        return read(NodeApi::reconcileReport, status::reconcile);
+        return serving.read(NodeApi::reconcileReport, status::reconcile);
     }
 
     /** Here, where this node can hold the sandbox; else at the node of the passive site that can. */
@@ -558,7 +453,7 @@ public final class NodeService implements NodeApi {
 
     @Override
     public Saved<ReconcileView.Setting> reconcileApply(Requests.Reapply request) {
-        return save(
+        return serving.save(
                 "the change of item " + request.item(),
                 leader -> leader.reconcileApply(request),
                 () -> {
@@ -583,7 +478,7 @@ public final class NodeService implements NodeApi {
 
     @Override
     public Saved<ReconcileView> reconcileSign(Requests.Sign request) {
-        return saveAnyway(
+        return serving.saveAnyway(
                 leader -> leader.reconcileSign(request),
                 () -> {
                     log.state().reports().stream()
@@ -601,25 +496,25 @@ public final class NodeService implements NodeApi {
 
     @Override
     public List<StorageView> storages() {
-        return write(NodeApi::storages, storages::list);
+        return serving.write(NodeApi::storages, storages::list);
     }
 
     @Override
     public Saved<StorageView> storageFailover(Requests.StorageMove request) {
-        return saveAnyway(
+        return serving.saveAnyway(
                 leader -> leader.storageFailover(request), () -> storages.failover(request));
     }
 
     @Override
     public Saved<StorageView> storageFailback(Requests.StorageMove request) {
-        return saveAnyway(
+        return serving.saveAnyway(
                 leader -> leader.storageFailback(request), () -> storages.failback(request));
     }
 
     @Override
     public VerificationView verify(Requests.Verify request) {
         UUID piece = request.piece();
-        return write(
+        return serving.write(
                 leader -> leader.verify(request),
                 () ->
                         piece == null
@@ -631,12 +526,12 @@ public final class NodeService implements NodeApi {
 
     @Override
     public RetentionView retention() {
-        return write(NodeApi::retention, garbage::retention);
+        return serving.write(NodeApi::retention, garbage::retention);
     }
 
     @Override
     public Saved<List<ExpiryView>> expire(Requests.Expire request) {
-        return save(
+        return serving.save(
                 "the expiry",
                 leader -> leader.expire(request),
                 () -> garbage.lifetimes().expire(request));
@@ -644,12 +539,12 @@ public final class NodeService implements NodeApi {
 
     @Override
     public List<EndingView> endings() {
-        return read(NodeApi::endings, () -> garbage.lifetimes().endings());
+        return serving.read(NodeApi::endings, () -> garbage.lifetimes().endings());
     }
 
     @Override
     public Saved<List<EndingView>> takeBack(Requests.TakeBack request) {
-        return save(
+        return serving.save(
                 "the second thought",
                 leader -> leader.takeBack(request),
                 () -> garbage.lifetimes().takeBack(request));
@@ -657,13 +552,13 @@ public final class NodeService implements NodeApi {
 
     @Override
     public List<HoldView> holds() {
-        return read(NodeApi::holds, () -> garbage.lifetimes().holds());
+        return serving.read(NodeApi::holds, () -> garbage.lifetimes().holds());
     }
 
     @Override
     public Saved<HoldView> hold(Requests.Hold request) {
         UUID id = work.id(request.operation());
-        return save(
+        return serving.save(
                 "the hold",
                 leader -> leader.hold(request),
                 () -> garbage.lifetimes().hold(request, id));
@@ -671,7 +566,7 @@ public final class NodeService implements NodeApi {
 
     @Override
     public Saved<HoldView> release(Requests.Release request) {
-        return save(
+        return serving.save(
                 "the release",
                 leader -> leader.release(request),
                 () -> garbage.lifetimes().release(request));
@@ -679,22 +574,23 @@ public final class NodeService implements NodeApi {
 
     @Override
     public GcView gc() {
-        return write(NodeApi::gc, garbage::view);
+        return serving.write(NodeApi::gc, garbage::view);
     }
 
     @Override
     public GcView collect() {
-        return write(NodeApi::collect, garbage::collect);
+        return serving.write(NodeApi::collect, garbage::collect);
     }
 
     @Override
     public GcPlanView gcPlan() {
-        return write(NodeApi::gcPlan, garbage::plan);
+        return serving.write(NodeApi::gcPlan, garbage::plan);
     }
 
     @Override
     public Saved<GcView> abandonSite(Requests.Abandon request) {
-        return saveAnyway(leader -> leader.abandonSite(request), () -> garbage.abandon(request));
+        return serving.saveAnyway(
+                leader -> leader.abandonSite(request), () -> garbage.abandon(request));
     }
 
     // ---------------------------------------------------------------- certificates
@@ -702,7 +598,7 @@ public final class NodeService implements NodeApi {
     @Override
     public List<CertificateView> certificates() {
         List<CertificateView> all = new ArrayList<>(certificates.known());
-        if (isSentOn()) {
+        if (Serving.isSentOn()) {
             return all;
         }
         List<NodeAddress> reachable = status.reachable();
@@ -737,13 +633,14 @@ public final class NodeService implements NodeApi {
 
     @Override
     public String certifyAgent(AgentToCertify agent) {
-        return write(leader -> leader.certifyAgent(agent), () -> certificates.certify(agent));
+        return serving.write(
+                leader -> leader.certifyAgent(agent), () -> certificates.certify(agent));
     }
 
     @Override
     public List<String> renewCertificates(Renewals renewals) {
         List<String> renewed = new ArrayList<>(certificates.renew(renewals));
-        if (!isSentOn()) {
+        if (!Serving.isSentOn()) {
             for (NodeAddress node : lookup().mbr().others(self)) {
                 try {
                     renewed.addAll(api(node).renewCertificates(renewals));
@@ -760,7 +657,7 @@ public final class NodeService implements NodeApi {
 
     @Override
     public Saved<ResourceView> revoke(Revoke request) {
-        return saveAnyway(
+        return serving.saveAnyway(
                 leader -> leader.revoke(request), () -> certificates.revoke(request, work.newId()));
     }
 
