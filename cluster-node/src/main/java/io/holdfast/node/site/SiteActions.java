@@ -13,19 +13,15 @@ import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RefusedException;
 import io.holdfast.replication.raft.StorageAdmission;
 import io.holdfast.replication.raft.SubmitException;
-import io.holdfast.replication.site.Recovered;
 import io.holdfast.replication.site.SiteAckSender;
 import io.holdfast.replication.site.SiteClient;
 import io.holdfast.replication.site.SiteDescription;
 import io.holdfast.replication.state.Applied;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
-import io.holdfast.replication.state.Divergence;
 import io.holdfast.replication.state.Entry;
-import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.References;
 import io.holdfast.replication.state.Reply;
-import io.holdfast.replication.state.ReturnReport;
 import io.holdfast.replication.state.Seed;
 import io.holdfast.replication.state.Tail;
 import io.holdfast.standard.Endpoint;
@@ -51,7 +47,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -90,7 +85,7 @@ public final class SiteActions implements SitePorts.Steps {
     private final Map<String, Tail> tails = new TreeMap<>();
 
     private Optional<Epoch> tailsOf = Optional.empty();
-    private final Map<UUID, HandOver> handOvers = new ConcurrentHashMap<>();
+    private final HandOvers handOvers;
     private Optional<Tail> newest = Optional.empty();
 
     /**
@@ -119,6 +114,7 @@ public final class SiteActions implements SitePorts.Steps {
         this.watch = watch;
         this.admission = admission;
         this.roleFile = roleFile;
+        this.handOvers = new HandOvers(self, watch, this::log);
         this.folder = Files.createDirectories(folder);
     }
 
@@ -584,69 +580,13 @@ public final class SiteActions implements SitePorts.Steps {
             // A lineage of the own site was seeded from the newest tail of its members; a witness
             // has acknowledged nothing.
             if (epoch.site() != site && site != Site.WITNESS) {
-                handOver(epoch, tail, leaderOf(peers));
+                handOvers.handOver(epoch, tail, leaderOf(peers));
             }
             Files.move(
                     tailFile(tail.lineage()),
                     folder.resolve("reconciled-" + tail.lineage()),
                     StandardCopyOption.ATOMIC_MOVE);
         }
-    }
-
-    /** What this member has to hand over of a lineage; its report is known to the leader already. */
-    private record HandOver(Epoch epoch, Optional<ReturnReport> report, List<JobRecord> offered) {}
-
-    private void handOver(Epoch epoch, Tail tail, PeerWatch.Seen leader) throws IOException {
-        SiteClient client = watch.client(leader.node());
-        HandOver mine = handOvers.get(tail.lineage());
-        if (mine == null || !mine.epoch().equals(epoch)) {
-            mine = prepare(epoch, tail, leader);
-            if (mine.report().isPresent()) {
-                client.handOver(epoch, self, mine.report().get().from(Set.of()));
-            }
-            handOvers.put(tail.lineage(), mine);
-        }
-        if (!mine.offered().isEmpty()) {
-            Recovered recovered = client.recover(epoch, tail.lineage(), mine.offered());
-            LOG.info(
-                    "Offered {} data pieces of lineage {}: {} merged, {} known",
-                    mine.offered().size(),
-                    tail.lineage(),
-                    recovered.merged().size(),
-                    recovered.known().size());
-        }
-        if (mine.report().isPresent()) {
-            ReturnReport report = mine.report().get();
-            client.handOver(epoch, self, report);
-            LOG.info(
-                    "Handed over lineage {} beyond entry {}: {} resources, {} jobs differ",
-                    tail.lineage(),
-                    report.forkIndex(),
-                    report.resources().size(),
-                    report.jobs().size());
-        }
-    }
-
-    private HandOver prepare(Epoch epoch, Tail tail, PeerWatch.Seen leader) throws IOException {
-        ClusterState theirs = tail.materialize();
-        UUID active = leader.description().flatMap(SiteDescription::lineage).orElseThrow();
-        ClusterState ours = watch.client(leader.node()).readTail(active, epoch).materialize();
-        return new HandOver(
-                epoch,
-                Divergence.forkOf(tail.lineage(), theirs, ours)
-                        .map(fork ->
-                                Divergence.report(
-                                        self,
-                                        tail.lineage(),
-                                        fork,
-                                        theirs,
-                                        log(tail.lineage()),
-                                        tail.lastTerm(),
-                                        tail.lastIndex(),
-                                        ours)),
-                theirs.unprotectedPieces().stream()
-                        .filter(j -> !Divergence.isCorrupt(j, ours))
-                        .toList());
     }
 
     /** What the log of a closed lineage held; nothing when it was closed by an older program. */

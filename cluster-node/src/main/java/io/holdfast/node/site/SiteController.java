@@ -56,6 +56,8 @@ import org.slf4j.LoggerFactory;
  * <p>Effects that wait for others (promises, draining, barriers, reconciling) run on virtual threads
  * and come back as events. A failed effect is told to whoever waits for the attempt, logged, and
  * shown in {@link #problem()}; the machine's state stands, and its next tick tries again or gives up.
+ *
+ * <p>Longer than 700 lines because it is one table, of every effect and what performs it, whose order matters.
  */
 public final class SiteController implements AutoCloseable {
     /** How often the other nodes are asked, and time is told to the machine. */
@@ -88,7 +90,6 @@ public final class SiteController implements AutoCloseable {
     private final AtomicBoolean takingBack = new AtomicBoolean();
     private final Consumer<String> fault = FaultPoint.site();
     private volatile @Nullable Site preferred;
-    private final AtomicLong ticked = new AtomicLong(System.nanoTime());
     private volatile SiteState state;
     private volatile String problem = "";
     private volatile boolean closed;
@@ -142,7 +143,10 @@ public final class SiteController implements AutoCloseable {
                         actions.promisedTo(),
                         System.currentTimeMillis()));
         decider = Thread.ofPlatform().name("site-machine").start(this::decide);
-        watcher = Thread.ofVirtual().name("peer-watch").start(this::watch);
+        watcher =
+                Thread.ofVirtual()
+                        .name("peer-watch")
+                        .start(new PeerRounds(this, log, watch, services, operations));
     }
 
     // ---------------------------------------------------------------- what it is now
@@ -227,7 +231,7 @@ public final class SiteController implements AutoCloseable {
     }
 
     /** The epoch at which a lineage was opened: {@code newest}, or in P3 one before it. */
-    private Epoch lineageEpoch(UUID lineage, Epoch newest) {
+    Epoch lineageEpoch(UUID lineage, Epoch newest) {
         for (long n = newest.n(); n > 0; n--) {
             for (Site owner : List.of(Site.LOCAL, Site.DR)) {
                 Epoch candidate = new Epoch(n, owner);
@@ -318,70 +322,6 @@ public final class SiteController implements AutoCloseable {
                 | java.util.concurrent.TimeoutException e) {
             throw new IOException(otherwise, e);
         }
-    }
-
-    private void watch() {
-        while (!closed) {
-            try {
-                long round = state.round();
-                for (PeerWatch.Seen seen : watch.round()) {
-                    if (seen.reachable()) {
-                        seen.description().ifPresent(d -> report(d, round));
-                    }
-                }
-                if (mayCommand() && log.leads()) {
-                    services.watchReplication(this);
-                }
-                operations.goOnAlone();
-                if (guard.max().compareTo(state.promise()) > 0) {
-                    // A node has presented it: this one obeys it already.
-                    post(new SiteEvent.HigherEpochSeen(config.self(), guard.max()));
-                }
-                long now = System.nanoTime();
-                long elapsed = (now - ticked.getAndSet(now)) / 1_000_000;
-                post(new SiteEvent.Tick(elapsed));
-                Thread.sleep(ROUND);
-            } catch (InterruptedException e) {
-                return;
-            } catch (RuntimeException e) {
-                LOG.error("Watching the other nodes failed; trying again", e);
-                pause();
-            }
-        }
-    }
-
-    private static void pause() {
-        try {
-            Thread.sleep(ROUND);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private void report(SiteDescription peer, long round) {
-        SiteRole role;
-        try {
-            role = SiteRole.valueOf(peer.state());
-        } catch (IllegalArgumentException e) {
-            return;
-        }
-        Epoch promise = peer.promise().orElse(null);
-        if (promise == null || !peer.admitted()) {
-            return;
-        }
-        Epoch epoch = peer.epoch().orElse(promise);
-        Epoch lineage =
-                peer.lineage()
-                        .map(id -> lineageEpoch(id, promise.compareTo(epoch) > 0 ? promise : epoch))
-                        .orElse(epoch);
-        post(
-                new SiteEvent.PeerReport(
-                        peer.node(),
-                        promise,
-                        role,
-                        epoch,
-                        config.profile().isP3() ? lineage : epoch,
-                        round));
     }
 
     // ---------------------------------------------------------------- decisions out
@@ -738,7 +678,7 @@ public final class SiteController implements AutoCloseable {
         }
     }
 
-    /** Until it is so, this node leads no more, or another site is preferred. */
+    /** Hands the lead to a site; stops when that is done, this node no longer leads, or another site is preferred. */
     private void prefer(Site site) {
         preferred = site;
         Thread.ofVirtual()
@@ -764,9 +704,8 @@ public final class SiteController implements AutoCloseable {
         }
     }
 
-    /** The members of the own site but this one. */
-    List<String> ownOthers() {
-        return config.ownMembers().stream().filter(m -> !m.equals(config.self())).toList();
+    boolean isClosed() {
+        return closed;
     }
 
     Site site() {
