@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.standard.ClientResource;
@@ -27,8 +28,25 @@ final class PiecesCommand extends ApiCommand {
 
     @Override
     int run(ClusterClient cluster, Output output) {
-        List<PieceView> pieces =
-                cluster.read(api -> api.pieces(new Requests.PieceFilter(client, limit)));
+        try {
+            show(cluster.read(api -> api.pieces(new Requests.PieceFilter(client, limit))), output);
+            return ExitCode.DONE;
+        } catch (ApiException e) {
+            if (e.kind() != ApiException.Kind.UNAVAILABLE) {
+                throw e;
+            }
+            List<PieceView> some =
+                    cluster.read(api -> api.pieces(new Requests.PieceFilter(client, limit, true)));
+            if (some.isEmpty()) {
+                throw e;
+            }
+            show(some, output);
+            output.note("This list may lack pieces. " + e.getMessage());
+            return ExitCode.INCOMPLETE;
+        }
+    }
+
+    private void show(List<PieceView> pieces, Output output) {
         Text.Table table =
                 new Text.Table(
                         "PIECE",
@@ -76,6 +94,5 @@ final class PiecesCommand extends ApiCommand {
                                 + (client == null ? "" : " of " + client)
                                 + " yet. Make one: holdfast backup CLIENT"
                         : table.toString());
-        return ExitCode.DONE;
     }
 }

@@ -1,7 +1,6 @@
 package io.holdfast.node.lifetime;
 
 import io.holdfast.agent.wire.RemoteException;
-import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
@@ -14,6 +13,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.RetentionView;
 import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.record.Catalogs;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
@@ -129,11 +129,22 @@ public final class Lifetimes {
      */
     List<Ruled> rule(RecordView lookup, long nowMicros, boolean clockTrusted, Stores stores)
             throws InterruptedException {
+        return rule(
+                lookup, Catalogs.pieces(peers, lookup).whole(), nowMicros, clockTrusted, stores);
+    }
+
+    private List<Ruled> rule(
+            RecordView lookup,
+            List<CatalogPiece> catalogued,
+            long nowMicros,
+            boolean clockTrusted,
+            Stores stores)
+            throws InterruptedException {
         Map<UUID, CatalogRow> rows = new HashMap<>();
         List<SiteRetentionPlan.Piece> pieces = new ArrayList<>();
         Map<UUID, RecordView.Keeping> policies = new HashMap<>();
         Set<UUID> lost = lookup.state().lostPieces();
-        for (CatalogPiece piece : catalogued(lookup, CatalogFilter.all())) {
+        for (CatalogPiece piece : catalogued) {
             CatalogRecord record = piece.row().record();
             rows.put(piece.row().piece(), piece.row());
             RecordView.Keeping keeping = policies.computeIfAbsent(record.client(), lookup::keeping);
@@ -262,18 +273,6 @@ public final class Lifetimes {
                 .orElseGet(Set::of);
     }
 
-    private List<CatalogPiece> catalogued(RecordView lookup, CatalogFilter filter) {
-        List<CatalogPiece> pieces = new ArrayList<>();
-        for (Endpoint endpoint : Peers.catalogsAt(lookup, lookup.state().epoch().site())) {
-            try {
-                pieces.addAll(peers.catalog(endpoint).listAll(filter));
-            } catch (RemoteException e) {
-                throw unavailable("Catalog " + endpoint, e);
-            }
-        }
-        return pieces;
-    }
-
     private static Optional<UUID> jobOf(CatalogRecord record) {
         return Optional.ofNullable(record.optional().get("job")).flatMap(RecordView::uuid);
     }
@@ -300,7 +299,9 @@ public final class Lifetimes {
     int expireDue(long nowMicros, boolean clockTrusted, Stores stores) throws InterruptedException {
         RecordView lookup = RecordView.in(log.state());
         Map<Optional<Site>, List<Command.Expiring>> due = new HashMap<>();
-        for (Ruled one : rule(lookup, nowMicros, clockTrusted, stores)) {
+        // A piece that is not seen displaces none: without a silent catalog, retention keeps more.
+        List<CatalogPiece> seen = Catalogs.pieces(peers, lookup).answered();
+        for (Ruled one : rule(lookup, seen, nowMicros, clockTrusted, stores)) {
             Set<Site> expires = one.verdict().expires();
             if (!expires.isEmpty()) {
                 Optional<Site> onlyAt =
@@ -518,16 +519,11 @@ public final class Lifetimes {
 
     /** The row of a piece, also of one with a tombstone: its bytes may have come back. */
     private CatalogRow row(RecordView lookup, UUID piece) {
-        for (Endpoint endpoint : Peers.catalogsAt(lookup, lookup.state().epoch().site())) {
-            try {
-                Optional<CatalogPiece> found = peers.catalog(endpoint).get(piece);
-                if (found.isPresent()) {
-                    return found.get().row();
-                }
-            } catch (RemoteException e) {
-                throw unavailable("Catalog " + endpoint, e);
-            }
+        Catalogs<CatalogPiece> asked = Catalogs.piece(peers, lookup, piece);
+        if (!asked.found().isEmpty()) {
+            return asked.found().getFirst().row();
         }
+        var _ = asked.whole(); // a silent catalog may have it
         throw new ApiException(
                 ApiException.Kind.NOT_FOUND,
                 "No catalog knows a data piece " + piece,
@@ -689,12 +685,5 @@ public final class Lifetimes {
     /** Forgets what is over. */
     void settled(List<UUID> pieces) {
         buried.values().forEach(set -> pieces.forEach(set::remove));
-    }
-
-    private static ApiException unavailable(String who, RemoteException e) {
-        return new ApiException(
-                ApiException.Kind.UNAVAILABLE,
-                who + " did not answer: " + e.getMessage(),
-                "Try again; see: holdfast status");
     }
 }

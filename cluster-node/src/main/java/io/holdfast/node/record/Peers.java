@@ -15,6 +15,7 @@ import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Tickets;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.catalog.CatalogClient;
+import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.jobs.JobPlanner;
@@ -168,23 +169,14 @@ public final class Peers implements AutoCloseable {
 
     /** The row of a piece, from whichever catalog has it. @throws ApiException NOT_FOUND */
     public CatalogRow catalogRow(RecordView lookup, UUID piece) throws RemoteException {
-        RemoteException failed = null;
-        for (Endpoint endpoint : catalogsAt(lookup, lookup.state().epoch().site())) {
-            try {
-                Optional<CatalogRow> row =
-                        catalog(endpoint)
-                                .get(piece)
-                                .filter(p -> p.forgotten().isEmpty())
-                                .map(p -> p.row());
-                if (row.isPresent()) {
-                    return row.get();
-                }
-            } catch (RemoteException e) {
-                failed = e;
+        Catalogs<CatalogPiece> asked = Catalogs.piece(this, lookup, piece);
+        for (CatalogPiece found : asked.found()) {
+            if (found.forgotten().isEmpty()) {
+                return found.row();
             }
         }
-        if (failed != null) {
-            throw failed;
+        if (!asked.silent().isEmpty()) {
+            throw asked.silent().values().iterator().next();
         }
         throw new ApiException(
                 ApiException.Kind.NOT_FOUND,

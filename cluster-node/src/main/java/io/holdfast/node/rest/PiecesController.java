@@ -31,8 +31,10 @@ class PiecesController {
     List<PieceView> list(
             HttpRequest<?> request,
             @QueryValue @Nullable String client,
-            @QueryValue(defaultValue = "100") int limit) {
-        return Calls.as(request, () -> api.pieces(new Requests.PieceFilter(client, limit)));
+            @QueryValue(defaultValue = "100") int limit,
+            @QueryValue(defaultValue = "false") boolean partial) {
+        return Calls.as(
+                request, () -> api.pieces(new Requests.PieceFilter(client, limit, partial)));
     }
 
     /** One data piece. */

@@ -16,6 +16,7 @@ import io.holdfast.node.api.SealedPiece;
 import io.holdfast.node.jobs.AgentWords;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.Protector;
+import io.holdfast.node.record.Catalogs;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
@@ -24,7 +25,6 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
@@ -57,18 +57,16 @@ final class PieceService {
         CatalogFilter wanted =
                 client.map(id -> CatalogFilter.all().ofClient(id)).orElseGet(CatalogFilter::all);
         int limit = Math.clamp(filter.limit(), 1, 1000);
-        List<CatalogRow> rows = new ArrayList<>();
-        for (Endpoint endpoint :
-                Peers.at(lookup, lookup.catalogAddresses(), status.siteToRead(lookup))) {
-            try {
-                peers.catalog(endpoint).list(wanted, Optional.empty(), limit).pieces().stream()
-                        .map(CatalogPiece::row)
-                        .forEach(rows::add);
-            } catch (RemoteException e) {
-                throw unavailable("Catalog " + endpoint + " did not answer", e);
-            }
-        }
-        return rows.stream()
+        Catalogs<CatalogPiece> asked =
+                Catalogs.ask(
+                        Peers.at(lookup, lookup.catalogAddresses(), status.siteToRead(lookup)),
+                        server ->
+                                peers.catalog(server)
+                                        .list(wanted, Optional.empty(), limit)
+                                        .pieces());
+        List<CatalogPiece> found = filter.partial() ? asked.answered() : asked.whole();
+        return found.stream()
+                .map(CatalogPiece::row)
                 .sorted(
                         Comparator.comparingLong((CatalogRow r) -> r.record().backupTimeMicros())
                                 .thenComparing(CatalogRow::piece)

@@ -4,7 +4,6 @@ import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.agent.storage.StoreStatus;
 import io.holdfast.agent.wire.RemoteException;
-import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
@@ -12,6 +11,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StorageView;
+import io.holdfast.node.record.Catalogs;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
@@ -25,7 +25,6 @@ import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Site;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -288,18 +287,10 @@ public final class StorageMoves {
 
     /** What the catalogs of the active site list. */
     private List<CatalogRow> rows(RecordView lookup) {
-        List<CatalogRow> rows = new ArrayList<>();
-        for (Endpoint endpoint : Peers.catalogsAt(lookup, lookup.state().epoch().site())) {
-            try {
-                peers.catalog(endpoint).listAll(CatalogFilter.all()).stream()
-                        .filter(p -> p.forgotten().isEmpty())
-                        .map(CatalogPiece::row)
-                        .forEach(rows::add);
-            } catch (RemoteException e) {
-                throw unavailable("Catalog " + endpoint, e);
-            }
-        }
-        return rows;
+        return Catalogs.pieces(peers, lookup).whole().stream()
+                .filter(p -> p.forgotten().isEmpty())
+                .map(CatalogPiece::row)
+                .toList();
     }
 
     private static Optional<UUID> jobOf(CatalogRow row) {

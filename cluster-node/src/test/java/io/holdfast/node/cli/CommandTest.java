@@ -133,6 +133,7 @@ class CommandTest {
         for (FakeNodeApi node : List.of(LOCAL, DR)) {
             node.asked.clear();
             node.problem = null;
+            node.silentCatalog = false;
             node.needs = List.of();
             node.meanwhile = () -> {};
             node.busy = () -> {};
@@ -1497,5 +1498,15 @@ class CommandTest {
         assertThat(LOCAL.resources.stream().filter(v -> v.name().equals("10.1.1.1:1"))).hasSize(1);
         assertThat(asked("replication", "add", "10.1.1.1", "10.2.2.2:3").code())
                 .isEqualTo(ExitCode.USAGE);
+    }
+
+    @Test
+    void piecesAreListedWithoutASilentCatalogWhichIsNamed() {
+        LOCAL.silentCatalog = true;
+        DR.silentCatalog = true;
+        Result r = asked("pieces");
+        assertThat(r.code()).as(r.err()).isEqualTo(ExitCode.INCOMPLETE);
+        assertThat(r.out()).contains("crit");
+        assertThat(r.err()).contains("may lack pieces", "Catalog far did not answer");
     }
 }

@@ -409,8 +409,14 @@ public final class FakeNodeApi implements NodeApi {
                 Map.of("files", "10"));
     }
 
+    /** Whether one of several catalogs does not answer. */
+    public volatile boolean silentCatalog;
+
     @Override
     public List<PieceView> pieces(Requests.PieceFilter filter) {
+        if (silentCatalog && !filter.partial()) {
+            throw new ApiException(ApiException.Kind.UNAVAILABLE, "Catalog far did not answer", "");
+        }
         return answer("pieces " + filter, List.of(onePiece()));
     }
 

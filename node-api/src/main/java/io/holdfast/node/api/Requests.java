@@ -89,8 +89,14 @@ public final class Requests {
      *
      * @param client name or id; absent: all
      * @param limit newest so many
+     * @param partial whether the catalogs that answer are enough; otherwise a silent one is an error
      */
-    public record PieceFilter(@Nullable String client, int limit) {}
+    public record PieceFilter(@Nullable String client, int limit, boolean partial) {
+        /** From every catalog. */
+        public PieceFilter(@Nullable String client, int limit) {
+            this(client, limit, false);
+        }
+    }
 
     /**
      * Entries of a data piece's tree.

@@ -1,0 +1,83 @@
+package io.holdfast.node.record;
+
+import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.catalog.CatalogFilter;
+import io.holdfast.catalog.CatalogPiece;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.standard.Endpoint;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * What the catalog servers of a site have answered to one question, and which of them were silent. Whoever asks decides
+ * whether a part is enough ({@link #answered}) or not ({@link #whole}).
+ *
+ * @param found what those that answered have found, in the order of the servers
+ * @param silent why each of the others did not answer
+ * @param asked how many servers were asked
+ */
+public record Catalogs<T>(List<T> found, Map<Endpoint, RemoteException> silent, int asked) {
+    /** A question to one catalog server. */
+    @FunctionalInterface
+    public interface Question<T> {
+        List<T> ask(Endpoint server) throws RemoteException;
+    }
+
+    /** Asks each server in turn, also after one has failed. Blocks. */
+    public static <T> Catalogs<T> ask(List<Endpoint> servers, Question<T> question) {
+        List<T> found = new ArrayList<>();
+        Map<Endpoint, RemoteException> silent = new LinkedHashMap<>();
+        for (Endpoint server : servers) {
+            try {
+                found.addAll(question.ask(server));
+            } catch (RemoteException e) {
+                silent.put(server, e);
+            }
+        }
+        return new Catalogs<>(List.copyOf(found), silent, servers.size());
+    }
+
+    /** Every piece that the catalogs of the active site list. */
+    public static Catalogs<CatalogPiece> pieces(Peers peers, RecordView record) {
+        return ask(active(record), server -> peers.catalog(server).listAll(CatalogFilter.all()));
+    }
+
+    /** One piece, also with a tombstone, from each catalog of the active site that has it. */
+    public static Catalogs<CatalogPiece> piece(Peers peers, RecordView record, UUID piece) {
+        return ask(active(record), server -> peers.catalog(server).get(piece).stream().toList());
+    }
+
+    private static List<Endpoint> active(RecordView record) {
+        return Peers.catalogsAt(record, record.state().epoch().site());
+    }
+
+    /** All that there is. @throws ApiException naming every silent server, when there is one */
+    public List<T> whole() {
+        if (silent.isEmpty()) {
+            return found;
+        }
+        boolean stale =
+                silent.values().stream()
+                        .anyMatch(e ->
+                                e instanceof RemoteException.Refused refused && refused.stale());
+        throw new ApiException(
+                stale ? ApiException.Kind.STALE_EPOCH : ApiException.Kind.UNAVAILABLE,
+                silent.entrySet().stream()
+                        .map(s ->
+                                "Catalog "
+                                        + s.getKey()
+                                        + " did not answer: "
+                                        + s.getValue().getMessage())
+                        .collect(Collectors.joining("; ")),
+                "Try again; see: holdfast status");
+    }
+
+    /** What those that answered have. @throws ApiException when none did */
+    public List<T> answered() {
+        return silent.size() < asked ? found : whole();
+    }
+}

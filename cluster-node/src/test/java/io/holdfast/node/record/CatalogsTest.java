@@ -1,0 +1,43 @@
+package io.holdfast.node.record;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.standard.Endpoint;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class CatalogsTest {
+    private static final Endpoint SILENT = Endpoint.of("10.0.0.1", 9873);
+    private static final Endpoint WELL = Endpoint.of("10.0.0.2", 9873);
+
+    private static Catalogs<String> ask(Endpoint... servers) {
+        return Catalogs.ask(
+                List.of(servers),
+                server -> {
+                    if (server.equals(SILENT)) {
+                        throw new RemoteException.Unavailable("refused", null);
+                    }
+                    return List.of("row");
+                });
+    }
+
+    @Test
+    void aSilentCatalogHidesNothingOfTheOthers() {
+        assertThat(ask(SILENT, WELL).answered()).containsExactly("row");
+    }
+
+    @Test
+    void aPartNeverPassesForTheWhole() {
+        assertThat(ask(WELL).whole()).containsExactly("row");
+        assertThatThrownBy(ask(WELL, SILENT)::whole)
+                .hasMessage("Catalog 10.0.0.1:9873 did not answer: refused");
+    }
+
+    @Test
+    void silenceIsNoEmptyList() {
+        assertThatThrownBy(ask(SILENT)::answered).isInstanceOf(ApiException.class);
+    }
+}
