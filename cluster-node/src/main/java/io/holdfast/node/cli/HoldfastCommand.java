@@ -59,6 +59,7 @@ public final class HoldfastCommand implements Runnable {
                     ApplyCommand.class,
                     NodeCommand.class,
                     OperatorCommand.class,
+                    KeyCommand.class,
                     CertificatesCommand.class,
                     ReplicationCommand.class,
                     BackupCommand.class,

@@ -1,6 +1,7 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.agent.FileAccess;
+import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.init.ClusterFiles;
 import io.holdfast.node.init.NodeEnrolment;
@@ -8,22 +9,101 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** Nodes: who of them is trusted. */
+/** Nodes: which there are, and who of them is trusted. */
 @Command(
         name = "node",
-        description = "Nodes: refuse a stolen one, and enrol it anew.",
-        subcommands = {NodeCommand.Revoke.class, NodeCommand.Enrol.class},
+        description = "Nodes: list them, refuse a stolen one, and enrol it anew.",
+        subcommands = {
+            NodeCommand.Listing.class,
+            NodeCommand.Show.class,
+            NodeCommand.Revoke.class,
+            NodeCommand.Enrol.class
+        },
         footer = {"", "Example: holdfast node revoke l2 --reason 'disk was stolen'"})
 final class NodeCommand {
+    private static StatusView.Member named(StatusView status, String node) {
+        return status.members().stream()
+                .filter(m -> m.node().equals(node))
+                .findFirst()
+                .orElseThrow(() ->
+                        new Problem(
+                                ExitCode.FAILED,
+                                "There is no node " + node + ".",
+                                "See: holdfast node list."));
+    }
+
     private static void requireKnown(ClusterClient cluster, String node) {
-        StatusView status = cluster.read(api -> api.status());
-        if (status.members().stream().noneMatch(m -> m.node().equals(node))) {
-            throw new Problem(
-                    ExitCode.FAILED, "There is no node " + node + ".", "See: holdfast status.");
+        var _ = named(cluster.read(api -> api.status()), node);
+    }
+
+    /** A row for each node. */
+    static Text.Table table(List<StatusView.Member> members) {
+        Text.Table nodes =
+                new Text.Table("NODE", "SITE", "ADDRESS", "ROLE", "EPOCH", ">LOG", "LAST CONTACT");
+        for (StatusView.Member m : members) {
+            nodes.row(
+                    m.node(),
+                    m.site(),
+                    m.address(),
+                    m.reachable() ? m.role() + (m.leader() ? " leader" : "") : "no answer",
+                    Objects.requireNonNullElse(m.epoch(), "-"),
+                    m.appliedIndex() < 0 ? "-" : Long.toString(m.appliedIndex()),
+                    Text.time(m.lastContact()));
+        }
+        return nodes;
+    }
+
+    /** Lists nodes. */
+    @Command(
+            name = "list",
+            description = "List the nodes of all sites, and whether they answer.",
+            footer = {"", "Example: holdfast node list --json"})
+    static final class Listing extends ApiCommand {
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            List<StatusView.Member> members = cluster.read(api -> api.status()).members();
+            output.result(members, table(members).toString());
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Shows a node. */
+    @Command(
+            name = "show",
+            description = "Show a node, its certificates, and what of it needs somebody.",
+            footer = {"", "Example: holdfast node show d1"})
+    static final class Show extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast node list.")
+        private String node = "";
+
+        private record Shown(
+                StatusView.Member node,
+                List<CertificateView> certificates,
+                List<StatusView.Need> needs) {}
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            StatusView status = cluster.read(api -> api.status());
+            Shown shown =
+                    new Shown(
+                            named(status, node),
+                            cluster.read(api -> api.certificates()).stream()
+                                    .filter(c ->
+                                            NodeEnrolment.subjects(node).contains(c.identity()))
+                                    .toList(),
+                            status.needs().stream()
+                                    .filter(n -> n.subject().equals("node " + node))
+                                    .toList());
+            StringBuilder text = new StringBuilder();
+            shown.needs().forEach(n -> text.append("! ").append(n.line()).append('\n'));
+            text.append(table(List.of(shown.node()))).append('\n');
+            output.result(shown, text + CertificatesCommand.show(shown.certificates()));
+            return ExitCode.DONE;
         }
     }
 

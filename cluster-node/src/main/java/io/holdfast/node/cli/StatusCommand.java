@@ -118,19 +118,7 @@ final class StatusCommand extends ApiCommand {
         for (String note : s.notes()) {
             text.append(note).append('\n');
         }
-        Text.Table nodes =
-                new Text.Table("NODE", "SITE", "ADDRESS", "ROLE", "EPOCH", ">LOG", "LAST CONTACT");
-        for (StatusView.Member m : s.members()) {
-            nodes.row(
-                    m.node(),
-                    m.site(),
-                    m.address(),
-                    m.reachable() ? m.role() + (m.leader() ? " leader" : "") : "no answer",
-                    Objects.requireNonNullElse(m.epoch(), "-"),
-                    m.appliedIndex() < 0 ? "-" : Long.toString(m.appliedIndex()),
-                    Text.time(m.lastContact()));
-        }
-        text.append('\n').append(nodes);
+        text.append('\n').append(NodeCommand.table(s.members()));
         Text.Table stores =
                 new Text.Table("STORAGE", "SITE", "STATE", ">PACKS", ">CHUNKS", ">FREE");
         for (StatusView.Store store : s.stores()) {

@@ -21,7 +21,7 @@ public record DomainSecret(RecoveryKey recoveryKey, byte[] secret) {
     private static final String SECRET = "secret";
 
     /** The resource of a new domain. The caller wipes the passphrase. */
-    static DomainKeyResource create(
+    public static DomainKeyResource create(
             String name, UUID domain, char[] passphrase, SecureRandom random) {
         RecoveryKey recovery = RecoveryKey.create(random);
         return DomainKeyResource.of(

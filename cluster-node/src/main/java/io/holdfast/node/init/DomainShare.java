@@ -35,7 +35,7 @@ public final class DomainShare {
     }
 
     /** Of what the passphrase has opened. */
-    static DomainShare of(UUID domain, DomainSecret opened) {
+    public static DomainShare of(UUID domain, DomainSecret opened) {
         return new DomainShare(domain, opened.secret(), opened.recoveryKey().publicKey());
     }
 
@@ -66,7 +66,7 @@ public final class DomainShare {
     }
 
     /** Writes it, durably. */
-    void save(Path identity) throws IOException {
+    public void save(Path identity) throws IOException {
         Base64.Encoder base64 = Base64.getEncoder();
         DurableFile.writePrivate(
                 file(identity, domain),

@@ -1509,4 +1509,44 @@ class CommandTest {
         assertThat(r.out()).contains("crit");
         assertThat(r.err()).contains("may lack pieces", "Catalog far did not answer");
     }
+
+    @Test
+    void nodesAreListedAndShown() throws IOException {
+        assertThat(asked("node", "list").out()).contains("NODE", "l1", "d1");
+        assertThat(asked("node", "show", "d1", "--json").json().at("/node/site").asText())
+                .isEqualTo("dr");
+        Result unknown = asked("node", "show", "l9");
+        assertThat(unknown.code()).isEqualTo(ExitCode.FAILED);
+        assertThat(unknown.err()).contains("There is no node l9", "holdfast node list");
+    }
+
+    @Test
+    void aKeyIsAddedUnderThePassphraseOfTheClusterAlone() throws IOException {
+        String right = "--passphrase-file=" + passphrase;
+        String wrong =
+                "--passphrase-file=" + Files.writeString(temp.resolve("typo"), "correct house");
+        assertThat(asked("key", "add", "payroll", wrong).err())
+                .contains("does not open key main-key");
+        assertThat(asked("key", "show", "payroll").err()).contains("There is no key payroll");
+        assertThat(asked("key", "add", "payroll", right).code()).isZero();
+        assertThat(asked("key", "add", "payroll", right).err()).contains("already");
+        assertThat(asked("key", "check", right).out()).contains("main-key, payroll");
+        assertThat(asked("key", "check", wrong).code()).isEqualTo(ExitCode.FAILED);
+
+        Result added =
+                asked(
+                        "client",
+                        "add",
+                        "hr",
+                        "--address=127.10.11.99:3456",
+                        "--source=/hr",
+                        "--domain-key=payroll");
+        assertThat(added.code()).as(added.err()).isZero();
+        assertThat(asked("key", "show", "payroll").out()).contains("Clients: hr");
+        assertThat(asked("key", "list", "--json").out()).contains("payroll").doesNotContain("slot");
+
+        assertThat(asked("key", "remove", "main-key").code()).isEqualTo(ExitCode.REFUSED);
+        assertThat(asked("key", "remove", "payroll").code()).isZero();
+        assertThat(asked("key", "list").out()).doesNotContain("payroll");
+    }
 }

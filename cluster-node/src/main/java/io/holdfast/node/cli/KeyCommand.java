@@ -1,0 +1,237 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.DomainSecret;
+import io.holdfast.node.init.DomainShare;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Resource;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The keys of dedup domains. No command shows a secret, sealed or not. */
+@Command(
+        name = "key",
+        description = "Keys of dedup domains: what clients of one key share is stored once.",
+        subcommands = {
+            KeyCommand.Add.class,
+            KeyCommand.Listing.class,
+            KeyCommand.Show.class,
+            KeyCommand.Check.class,
+            KeyCommand.Remove.class
+        },
+        footer = {"", "Example: holdfast key list"})
+final class KeyCommand {
+    /**
+     * A key as people see it.
+     *
+     * @param clients names of those that are sealed with it
+     * @param share whether this operator can add clients to it without the passphrase
+     */
+    private record Shown(String name, UUID domain, List<String> clients, boolean share) {}
+
+    private static List<ResourceView> all(ClusterClient cluster) {
+        return cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()));
+    }
+
+    private static ResourceView named(ClusterClient cluster, String name) {
+        return all(cluster).stream()
+                .filter(r -> r.name().equals(name))
+                .findFirst()
+                .orElseThrow(() ->
+                        new Problem(
+                                ExitCode.FAILED,
+                                "There is no key " + name + ".",
+                                "See: holdfast key list."));
+    }
+
+    private static List<Shown> shown(ClusterClient cluster, List<ResourceView> keys)
+            throws IOException {
+        List<ClientResource> clients =
+                cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                        .map(r -> ClientResource.of(r.toResource()))
+                        .toList();
+        List<Shown> shown = new ArrayList<>();
+        for (ResourceView key : keys) {
+            UUID domain = DomainKeyResource.of(key.toResource()).domain();
+            shown.add(
+                    new Shown(
+                            key.name(),
+                            domain,
+                            clients.stream()
+                                    .filter(c -> c.domainKey().equals(key.name()))
+                                    .map(ClientResource::name)
+                                    .toList(),
+                            DomainShare.load(cluster.context().identity(), domain).isPresent()));
+        }
+        return shown;
+    }
+
+    private static String table(List<Shown> keys) {
+        Text.Table table = new Text.Table("KEY", "DEDUP DOMAIN", ">CLIENTS", "A NEW CLIENT NEEDS");
+        keys.forEach(k ->
+                table.row(
+                        k.name(),
+                        k.domain().toString(),
+                        Text.count(k.clients().size()),
+                        k.share() ? "nothing" : "the passphrase"));
+        return table.toString();
+    }
+
+    private static DomainSecret open(DomainKeyResource key, char[] passphrase) throws IOException {
+        try {
+            return DomainSecret.open(key, passphrase);
+        } catch (WrongPassphrase e) {
+            throw new Problem(
+                    ExitCode.FAILED,
+                    "The passphrase does not open key " + key.name() + "; nothing was changed.",
+                    "Use the passphrase that init was given.");
+        }
+    }
+
+    /** A command that needs the cluster's passphrase, and wipes it afterwards. */
+    abstract static class WithPassphrase extends ApiCommand {
+        @Option(
+                names = "--passphrase-file",
+                paramLabel = "FILE",
+                description = "First line: the passphrase that init was given. Default: ask.")
+        private @Nullable Path file;
+
+        @Override
+        final int run(ClusterClient cluster, Output output) throws IOException {
+            char[] passphrase = Passphrases.read(file, false);
+            try {
+                List<ResourceView> keys = all(cluster);
+                for (ResourceView key : keys) {
+                    var _ = open(DomainKeyResource.of(key.toResource()), passphrase);
+                }
+                run(cluster, output, keys.stream().map(ResourceView::name).toList(), passphrase);
+                return ExitCode.DONE;
+            } finally {
+                Arrays.fill(passphrase, '\0');
+            }
+        }
+
+        /** @param keys names of all keys; the passphrase has opened each */
+        abstract void run(
+                ClusterClient cluster, Output output, List<String> keys, char[] passphrase)
+                throws IOException;
+    }
+
+    /** Adds a key. */
+    @Command(
+            name = "add",
+            description = {
+                "Add a dedup domain with a key of its own.",
+                "Whoever has a client of a domain and a store's disk can confirm guesses",
+                "about the files of the domain's other clients. Give clients with such",
+                "secrets a domain of their own."
+            },
+            footer = {"", "Example: holdfast key add payroll --passphrase-file passphrase.txt"})
+    static final class Add extends WithPassphrase {
+        @Parameters(index = "0", paramLabel = "NAME", description = "Unique among the keys.")
+        private String name = "";
+
+        @Override
+        void run(ClusterClient cluster, Output output, List<String> keys, char[] passphrase)
+                throws IOException {
+            if (keys.contains(name)) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "There is a key " + name + " already; nothing was changed.",
+                        "Choose another name.");
+            }
+            DomainKeyResource key =
+                    DomainSecret.create(name, Jobs.newId(), passphrase, new SecureRandom());
+            ResourceView resource = ResourceView.of(key.toResource(Jobs.newId()), 0);
+            // First the share: one without its key harms nobody.
+            DomainShare.of(key.domain(), open(key, passphrase)).save(cluster.context().identity());
+            output.saved(
+                    cluster.write(api -> api.putResource(resource))
+                            .with(new Shown(name, key.domain(), List.of(), true)),
+                    "Key " + name + " is made. Give it to a new client with --domain-key " + name);
+        }
+    }
+
+    /** Lists keys. */
+    @Command(
+            name = "list",
+            description = "List the keys.",
+            footer = {"", "Example: holdfast key list --json"})
+    static final class Listing extends ApiCommand {
+        @Override
+        int run(ClusterClient cluster, Output output) throws IOException {
+            List<Shown> keys = shown(cluster, all(cluster));
+            output.result(keys, table(keys));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Shows a key. */
+    @Command(
+            name = "show",
+            description = "Show a key and its clients.",
+            footer = {"", "Example: holdfast key show main-key"})
+    static final class Show extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast key list.")
+        private String name = "";
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws IOException {
+            Shown key = shown(cluster, List.of(named(cluster, name))).getFirst();
+            String clients = key.clients().isEmpty() ? "none" : String.join(", ", key.clients());
+            output.result(key, table(List.of(key)) + "\nClients: " + clients);
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Tries the passphrase. */
+    @Command(
+            name = "check",
+            description = "Try the passphrase on every key, before the day it is needed.",
+            footer = {"", "Example: holdfast key check --passphrase-file passphrase.txt"})
+    static final class Check extends WithPassphrase {
+        @Override
+        void run(ClusterClient cluster, Output output, List<String> keys, char[] passphrase) {
+            if (keys.isEmpty()) {
+                throw new Problem(
+                        ExitCode.FAILED, "There is no key to try it on.", "See: holdfast status.");
+            }
+            output.result(keys, "The passphrase opens every key: " + String.join(", ", keys));
+        }
+    }
+
+    /** Removes a key. */
+    @Command(
+            name = "remove",
+            description = "Remove a key. Refused while a client has it, also a retired one.",
+            footer = {"", "Example: holdfast key remove payroll"})
+    static final class Remove extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast key list.")
+        private String name = "";
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            UUID id = named(cluster, name).id();
+            if (name.equals(ClusterInit.DOMAIN_KEY)) {
+                throw new Problem(
+                        ExitCode.REFUSED,
+                        "Key " + name + " stays: every client that names no other gets it.",
+                        "");
+            }
+            output.saved(cluster.write(api -> api.deleteResource(id)), "Removed: key " + name);
+            return ExitCode.DONE;
+        }
+    }
+}
