@@ -12,6 +12,7 @@ import io.holdfast.node.jobs.Scheduler;
 import io.holdfast.node.record.Acknowledged;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.RecordView;
+import io.holdfast.node.record.Tempo;
 import io.holdfast.node.site.Membership;
 import io.holdfast.node.site.NodeSiteHandler;
 import io.holdfast.node.site.PeerWatch;
@@ -66,6 +67,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     private static final Logger LOG = LoggerFactory.getLogger(LeaderServices.class);
     private static final Duration FAST = Duration.ofMillis(100);
     private static final Duration SLOW = Duration.ofMillis(500);
+    private static final Duration CALM = Duration.ofSeconds(30);
 
     /** How long catalogs that are level are left alone while nothing is written into the record. */
     private static final Duration QUIET = Duration.ofSeconds(2);
@@ -88,6 +90,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     private final List<Resource> seed;
     private final InstantSource clock;
     private final List<Thread> threads = new ArrayList<>();
+    private Tempo tempo = new Tempo(System::nanoTime);
     private Runnable garbage = () -> {};
     private Runnable successors = () -> {};
     private @Nullable Epoch allowed;
@@ -146,6 +149,11 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     /** Whether a planned move is under way at this node; set before anything begins. */
     void drainsWhile(BooleanSupplier draining) {
         drains = draining;
+    }
+
+    /** What wakes the loops of a calm node; set before anything begins. */
+    void restsBy(Tempo ofNode) {
+        tempo = ofNode;
     }
 
     /** What looks after the end of data; set before anything begins. */
@@ -287,7 +295,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
         loop("adoption", SLOW, membership::adopt);
         loop("storages", SLOW, this::tellStoragesApart);
         loop("drain", Duration.ofSeconds(1), this::takeBackDrain);
-        loop("scheduler", Duration.ofSeconds(1), scheduler::round);
+        loop("scheduler", Duration.ofSeconds(1), Duration.ofSeconds(5), scheduler::round);
         loop("garbage", Duration.ofSeconds(1), () -> garbage.run());
         loop("successors", SLOW, this::takeUp);
     }
@@ -305,6 +313,10 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     }
 
     private void loop(String name, Duration pause, Runnable round) {
+        loop(name, pause, CALM, round);
+    }
+
+    private void loop(String name, Duration pause, Duration calm, Runnable round) {
         threads.add(
                 Thread.ofVirtual()
                         .name(name)
@@ -314,7 +326,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
                                     if (log.state().isSeeded() && commands.getAsBoolean()) {
                                         round.run();
                                     }
-                                    Thread.sleep(pause);
+                                    tempo.rest(pause, calm);
                                 } catch (InterruptedException e) {
                                     return;
                                 } catch (RuntimeException | OutOfMemoryError e) {

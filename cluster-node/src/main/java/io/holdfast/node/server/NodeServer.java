@@ -505,6 +505,8 @@ final class NodeServer implements AutoCloseable {
         services.takesUp(new Successors(log, jobs, api::requireGreenIsPossible)::round);
         scheduler.rehearsesWith(api::rehearse);
         events.to(new StateFollower(log::lineage, controller::post, mbrFile::update));
+        events.to(controller.tempo());
+        services.restsBy(controller.tempo());
         events.to(services);
         services.commandsWhile(controller::mayCommand);
         services.drainsWhile(() -> controller.state().role() == SiteRole.DRAINING);
@@ -527,10 +529,10 @@ final class NodeServer implements AutoCloseable {
                                 Set.of(PeerIdentity.NODE))
                         .start());
         controller.start(role);
-        group.start();
+        group.start(controller.tempo());
         shipping.start(controller);
         care.ifPresent(StoreCare::start);
-        certificates.start();
+        certificates.start(controller.tempo());
         own(RestServer.start(config, tls, (NodeApi) api, alarms));
         own(rehearsals);
     }

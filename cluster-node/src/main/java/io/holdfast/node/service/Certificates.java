@@ -24,6 +24,7 @@ import io.holdfast.node.init.AgentIssuer;
 import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.RecordedKey;
 import io.holdfast.node.jobs.AgentWords;
+import io.holdfast.node.record.Tempo;
 import io.holdfast.replication.site.MachineReport;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
@@ -71,7 +72,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class Certificates implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Certificates.class);
-    private static final long LOOK_MILLIS = 500;
+    private static final Duration ROUND = Duration.ofMillis(500);
+    private static final Duration CALM = Duration.ofSeconds(5);
     private static final Duration SILENT = Duration.ofSeconds(30);
     private static final Duration ANSWER = Duration.ofSeconds(10);
     private static final Duration SOON = Duration.ofDays(30);
@@ -142,11 +144,11 @@ public final class Certificates implements AutoCloseable {
         others.forEach(t -> own.put(t.identity().subject(), t));
     }
 
-    public void start() {
-        threads.execute(this::run);
+    public void start(Tempo tempo) {
+        threads.execute(() -> run(tempo));
     }
 
-    private void run() {
+    private void run(Tempo tempo) {
         try {
             while (true) {
                 try {
@@ -154,7 +156,7 @@ public final class Certificates implements AutoCloseable {
                 } catch (IOException | RuntimeException | OutOfMemoryError e) {
                     LOG.warn("Certificates are not looked after: {}", e.toString());
                 }
-                Thread.sleep(LOOK_MILLIS);
+                tempo.rest(ROUND, CALM);
             }
         } catch (InterruptedException e) {
             // Closed.

@@ -153,6 +153,7 @@ public final class NodeService implements NodeApi {
 
     @Override
     public StatusView status() {
+        site.tempo().stir();
         return status.status();
     }
 
@@ -308,6 +309,7 @@ public final class NodeService implements NodeApi {
 
     @Override
     public PreflightView failoverPreflight() {
+        site.tempo().stir();
         return site.preflight();
     }
 

@@ -45,6 +45,7 @@ final class Serving {
 
     /** The leader of the active site, when that is another node which may be asked for us. */
     private Optional<NodeApi> leader() {
+        site.tempo().stir();
         if (site.serves() || isSentOn()) {
             return Optional.empty();
         }
@@ -55,6 +56,7 @@ final class Serving {
     }
 
     <T> T write(Function<NodeApi, T> there, Supplier<T> here) {
+        site.tempo().stir();
         return atLeader.write(there, here);
     }
 

@@ -3,6 +3,7 @@ package io.holdfast.node.site;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteState;
 import io.holdfast.node.record.ClusterLog;
+import io.holdfast.node.record.Tempo;
 import io.holdfast.replication.raft.Member;
 import io.holdfast.replication.raft.RaftEvents;
 import io.holdfast.replication.raft.RaftHost;
@@ -37,6 +38,7 @@ public final class GroupWatch implements RaftEvents, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(GroupWatch.class);
     private static final Duration ROUND = Duration.ofMillis(100);
     private static final Duration LEASE_ROUND = Duration.ofMillis(500);
+    private static final Duration CALM = Duration.ofSeconds(10);
 
     private final RaftHost raft;
     private final ClusterLog log;
@@ -75,16 +77,16 @@ public final class GroupWatch implements RaftEvents, AutoCloseable {
         this.majorityAt = majorityAt;
     }
 
-    public void start() {
-        Thread.ofVirtual().name("group-watch").start(() -> loop(ROUND, this::round));
-        Thread.ofVirtual().name("lease").start(() -> loop(LEASE_ROUND, this::confirm));
+    public void start(Tempo tempo) {
+        Thread.ofVirtual().name("group-watch").start(() -> loop(tempo, ROUND, this::round));
+        Thread.ofVirtual().name("lease").start(() -> loop(tempo, LEASE_ROUND, this::confirm));
     }
 
-    private void loop(Duration pause, Runnable round) {
+    private void loop(Tempo tempo, Duration pause, Runnable round) {
         while (!closed) {
             try {
                 round.run();
-                Thread.sleep(pause);
+                tempo.rest(pause, CALM);
             } catch (InterruptedException e) {
                 return;
             } catch (RuntimeException e) {

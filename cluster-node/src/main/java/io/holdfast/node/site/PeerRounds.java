@@ -4,7 +4,13 @@ import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.record.ClusterRecord;
 import io.holdfast.replication.site.SiteDescription;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.ReplState;
 import io.holdfast.standard.Epoch;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -12,6 +18,8 @@ import org.slf4j.LoggerFactory;
 /** Asks the other nodes round after round, and tells the site machine their answers and the time. One thread. */
 final class PeerRounds implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerRounds.class);
+    private static final long CALM_MILLIS = 2_500;
+    private static final Set<String> SETTLED = Set.of("ACTIVE", "STANDBY");
 
     private final AtomicLong ticked = new AtomicLong(System.nanoTime());
 
@@ -39,7 +47,8 @@ final class PeerRounds implements Runnable {
         while (!controller.isClosed()) {
             try {
                 long round = controller.state().round();
-                for (PeerWatch.Seen seen : watch.round()) {
+                List<PeerWatch.Seen> peers = watch.round();
+                for (PeerWatch.Seen seen : peers) {
                     if (seen.reachable()) {
                         seen.description().ifPresent(d -> report(d, round));
                     }
@@ -54,10 +63,11 @@ final class PeerRounds implements Runnable {
                             new SiteEvent.HigherEpochSeen(
                                     controller.state().config().self(), controller.epoch()));
                 }
-                long now = System.nanoTime();
-                long elapsed = (now - ticked.getAndSet(now)) / 1_000_000;
-                controller.post(new SiteEvent.Tick(elapsed));
-                Thread.sleep(SiteController.ROUND);
+                tick();
+                if (!isSettled(peers)) {
+                    controller.tempo().stir();
+                }
+                rest();
             } catch (InterruptedException e) {
                 return;
             } catch (RuntimeException e) {
@@ -65,6 +75,48 @@ final class PeerRounds implements Runnable {
                 pause();
             }
         }
+    }
+
+    private void tick() {
+        long now = System.nanoTime();
+        controller.post(new SiteEvent.Tick((now - ticked.getAndSet(now)) / 1_000_000));
+    }
+
+    private void rest() throws InterruptedException {
+        if (!controller.tempo().isCalm()) {
+            Thread.sleep(SiteController.ROUND);
+            return;
+        }
+        // Several rounds must fit into the silence after which replication counts as lost.
+        long millis =
+                Math.clamp(
+                        controller.state().config().degradeMillis() / 4,
+                        SiteController.ROUND.toMillis(),
+                        CALM_MILLIS);
+        controller.tempo().rest(SiteController.ROUND, Duration.ofMillis(millis));
+        tick(); // before the next answers: the rest was no silence after them
+    }
+
+    /** Whether there is nothing to wait for. With a witness there always is: the lease and the takeover count rounds. */
+    private boolean isSettled(List<PeerWatch.Seen> peers) {
+        ClusterState record = log.state();
+        return !controller.state().config().profile().isP3()
+                && SETTLED.contains(controller.role())
+                && record.isSeeded()
+                && record.epoch().equals(controller.epoch())
+                && record.repl().mode() == ReplState.Mode.SYNC
+                && record.draining().isEmpty()
+                && record.openJobs().isEmpty()
+                && record.unprotectedPieces().isEmpty()
+                && peers.stream()
+                        .allMatch(p ->
+                                p.reachable() && p.description().filter(this::isLevel).isPresent());
+    }
+
+    private boolean isLevel(SiteDescription peer) {
+        return SETTLED.contains(peer.state())
+                && peer.promise().equals(Optional.of(controller.epoch()))
+                && peer.appliedIndex() == log.appliedIndex();
     }
 
     private static void pause() {

@@ -21,6 +21,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.SwitchoverView;
 import io.holdfast.node.config.RoleFile;
 import io.holdfast.node.record.ClusterRecord;
+import io.holdfast.node.record.Tempo;
 import io.holdfast.replication.raft.LineageSpec;
 import io.holdfast.replication.raft.SubmitException;
 import io.holdfast.replication.site.SiteAckSender;
@@ -89,6 +90,7 @@ public final class SiteController implements AutoCloseable {
     private final AtomicLong questions = new AtomicLong();
     private final AtomicBoolean takingBack = new AtomicBoolean();
     private final Consumer<String> fault = FaultPoint.site();
+    private final Tempo tempo = new Tempo(System::nanoTime);
     private volatile @Nullable Site preferred;
     private volatile SiteState state;
     private volatile String problem = "";
@@ -153,6 +155,11 @@ public final class SiteController implements AutoCloseable {
 
     public String role() {
         return state.role().name();
+    }
+
+    /** The tempo of this node: calm only while both sites stand as on a good day. */
+    public Tempo tempo() {
+        return tempo;
     }
 
     public SiteState state() {
@@ -345,6 +352,7 @@ public final class SiteController implements AutoCloseable {
             }
             state = decision.state();
             if (before.role() != state.role()) {
+                tempo.stir();
                 LOG.info(
                         "Site {}: {} -> {} by {}",
                         config.site().word(),

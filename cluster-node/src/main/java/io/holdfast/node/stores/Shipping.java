@@ -46,6 +46,7 @@ import org.slf4j.LoggerFactory;
 public final class Shipping implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Shipping.class);
     private static final Duration LOOK = Duration.ofMillis(250);
+    private static final Duration CALM = Duration.ofSeconds(10);
 
     private final Site site;
     private final Optional<ChunkStore> store;
@@ -111,7 +112,7 @@ public final class Shipping implements AutoCloseable {
         while (!closed) {
             try {
                 follow(controller);
-                Thread.sleep(LOOK);
+                controller.tempo().rest(LOOK, CALM);
             } catch (InterruptedException e) {
                 return;
             } catch (RuntimeException e) {

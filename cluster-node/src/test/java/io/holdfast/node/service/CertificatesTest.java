@@ -20,6 +20,7 @@ import io.holdfast.node.init.ClientEnrolment;
 import io.holdfast.node.init.ClusterFiles;
 import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.ClusterPlan;
+import io.holdfast.node.record.Tempo;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
@@ -163,7 +164,7 @@ class CertificatesTest {
         try (AgentMain.Agent running =
                 AgentMain.start(AgentConfig.load(agent.resolve("agent.json")))) {
             assertThat(running.identity().id()).isEqualTo(CLIENT.toString());
-            certificates.start();
+            certificates.start(new Tempo(() -> 0));
             await(() ->
                     TlsMaterial.load(agent.resolve("identity"))
                             .chain()
@@ -204,7 +205,7 @@ class CertificatesTest {
         role = "FENCED";
         start();
         assertThat(revocations.isCurrent()).isFalse();
-        certificates.start();
+        certificates.start(new Tempo(() -> 0));
         await(() -> revocations.until("agent/" + CLIENT).isPresent());
         assertThat(revocations.isCurrent()).as("not settled yet").isFalse();
         role = "STANDBY";

@@ -1,6 +1,7 @@
 package io.holdfast.replication.raft;
 
 import io.holdfast.agent.tls.TlsMaterial;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -8,6 +9,7 @@ import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -36,6 +38,9 @@ public final class PromptGrpc implements RpcType {
     /** The parameter with this member's own {@link TlsMaterial}. */
     static final String IDENTITY = "holdfast.identity";
 
+    private static final Duration STILL = Duration.ofSeconds(30);
+    private static final long LISTENER_MILLIS = 4_000;
+
     @Override
     public String name() {
         return PromptGrpc.class.getName();
@@ -63,7 +68,7 @@ public final class PromptGrpc implements RpcType {
         }
     }
 
-    /** All but its construction runs on the thread of this appender. */
+    /** All but its construction and {@link #triggerHeartbeat} runs on the thread of this appender. */
     private static final class Appender extends GrpcLogAppender {
         /** The newest commit that was told; one that gets lost is told again by the next heartbeat. */
         private long told = -1;
@@ -73,6 +78,11 @@ public final class PromptGrpc implements RpcType {
 
         /** When a request was made last, or there was nothing to request. */
         private Progress seen = Progress.NONE;
+
+        /** Where the log ended when it grew last; and when that was, or a heartbeat was asked for. */
+        private long logEnd = -1;
+
+        private volatile long stirredNanos = System.nanoTime();
 
         private final TlsMaterial tls;
         private final String subject;
@@ -129,6 +139,32 @@ public final class PromptGrpc implements RpcType {
                 heard = Math.max(heard, Math.min(request.getLeaderCommit(), now.flushed()));
             }
             return request;
+        }
+
+        @Override
+        public void triggerHeartbeat() {
+            stirredNanos = System.nanoTime();
+            super.triggerHeartbeat();
+        }
+
+        /** A listener elects nobody: while the log stands still and it answers, it needs few heartbeats. */
+        @Override
+        public long getHeartbeatWaitTimeMs() {
+            long usual = super.getHeartbeatWaitTimeMs();
+            long end = getRaftLog().getNextIndex();
+            if (end != logEnd) {
+                logEnd = end;
+                stirredNanos = System.nanoTime();
+            }
+            boolean rests =
+                    System.nanoTime() - stirredNanos > STILL.toNanos()
+                            && getFollower().getCommitIndex() == end - 1
+                            && getServer()
+                                            .getRaftConf()
+                                            .getPeer(getFollowerId(), RaftPeerRole.LISTENER)
+                                    != null;
+            long answered = getFollower().getLastRpcResponseTime().elapsedTimeMs();
+            return rests ? Math.max(usual, LISTENER_MILLIS - answered) : usual;
         }
 
         /** Nobody wakes it for what happened while it was awake, so it looks before it sleeps. */
