@@ -105,7 +105,7 @@ public final class Scheduler {
                 fire(lookup, client, due.get(), schedule(lookup, client).orElseThrow().level());
             }
         }
-        if (!now.isBefore(nextPoints)) {
+        if (!now.isBefore(nextPoints) || now.isBefore(last)) {
             nextPoints = now.plus(PAUSE);
             firePoints(RecordView.in(record.get()), now);
         }

@@ -241,7 +241,7 @@ public final class Garbage {
 
     private void expireDue(boolean now, List<Seen> seen) throws InterruptedException {
         long time = collectors.nowMicros();
-        if (!now && time - lastRetention < micros(every)) {
+        if (!now && Math.abs(time - lastRetention) < micros(every)) {
             return;
         }
         lastRetention = time;

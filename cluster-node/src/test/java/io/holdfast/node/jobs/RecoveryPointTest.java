@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 /** Clients whose policy has an RPO of three hours, beside a schedule of each night. */
@@ -179,5 +180,18 @@ class RecoveryPointTest {
                 played.pass(Duration.ofSeconds(60));
             }
         }
+    }
+
+    @Test
+    void aClockThatWasAheadForOneRoundStopsNoBackups() {
+        AtomicReference<Instant> clock = new AtomicReference<>(now().plus(Duration.ofDays(40)));
+        Scheduler scheduler = new Scheduler(cluster::state, clock::get);
+        scheduler.round();
+        Deque<Requests.Backup> fired = new ArrayDeque<>();
+        scheduler.startsWith(fired::add);
+        cluster.pass(TARGET);
+        clock.set(now());
+        scheduler.round();
+        assertThat(fired).isNotEmpty();
     }
 }

@@ -170,7 +170,11 @@ public final class Scrub implements AutoCloseable {
         while (rest(options.look())) {
             Instant now = clock.instant();
             long damaged = store.damagedFrames();
-            if (damaged > knownDamage || !now.isBefore(mendAt)) {
+            boolean setBack =
+                    mendAt.isAfter(
+                            now.plus(options.retry())
+                                    .plus(options.look().multipliedBy(SOON_LOOKS)));
+            if (damaged > knownDamage || !now.isBefore(mendAt) || setBack) {
                 mendAt = now.plus(options.retry());
                 knownDamage = damaged;
                 try {
@@ -182,7 +186,7 @@ public final class Scrub implements AutoCloseable {
                 }
             }
             try {
-                if (!now.isBefore(mark.began())) {
+                if (isToRead(now)) {
                     read();
                 }
             } catch (IOException | RuntimeException e) {
@@ -190,6 +194,13 @@ public final class Scrub implements AutoCloseable {
                 rest(options.retry());
             }
         }
+    }
+
+    /** Whether a reading is under way or due. One that ended in the future was timed by a wrong clock. */
+    private boolean isToRead(Instant now) {
+        return !mark.at().equals(LogPosition.START)
+                || !now.isBefore(mark.began())
+                || now.isBefore(mark.through());
     }
 
     /** Waits; false when it is to end. */

@@ -37,6 +37,7 @@ class ScrubTest {
     private final ChunkId header = TestFrames.id(piece.header());
     private final MemoryChunkStore there = new MemoryChunkStore(UUID.randomUUID());
     private volatile boolean reachable = true;
+    private volatile Duration ahead = Duration.ZERO;
     private FolderChunkStore here;
     private Scrub scrub;
 
@@ -71,7 +72,7 @@ class ScrubTest {
                         () -> Optional.of(Set.of(header)),
                         folder.resolve("marks"),
                         FAST,
-                        InstantSource.system())
+                        () -> Instant.now().plus(ahead))
                 .start();
     }
 
@@ -200,5 +201,14 @@ class ScrubTest {
 
         await(() -> scrub.report().mended() == 1);
         await(this::isWhole);
+    }
+
+    @Test
+    void aClockThatWasAheadDoesNotPutOffTheNextReading() {
+        Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
+        ahead = Duration.ofDays(400);
+        await(() -> scrub.report().through().isAfter(tomorrow));
+        ahead = Duration.ZERO;
+        await(() -> scrub.report().through().isBefore(tomorrow));
     }
 }
