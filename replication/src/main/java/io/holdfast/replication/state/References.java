@@ -65,6 +65,12 @@ public final class References {
                 : Optional.of("it is locked for " + Retention.of(lock));
     }
 
+    /** Whether a key would lose something. Its slots are the only way into the backups of a client that is gone. */
+    static boolean replacesKey(Resource old, Resource next) {
+        return old.type() == Resource.Type.DOMAIN_KEY
+                && !next.info().entrySet().containsAll(old.info().entrySet());
+    }
+
     /** Whether one resource says something else of how long data stays than another does. */
     static boolean rulesOtherwise(Resource one, Resource other) {
         return RULING.stream()

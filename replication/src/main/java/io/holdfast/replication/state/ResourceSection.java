@@ -183,7 +183,12 @@ final class ResourceSection extends Section {
         }
         Optional<Resource> renamed =
                 old.map(VersionedResource::resource).filter(o -> !o.name().equals(resource.name()));
-        Optional<Reply> stays = renamed.flatMap(o -> needed(o, "cannot be renamed", false));
+        Optional<Reply> stays =
+                renamed.flatMap(o -> needed(o, "cannot be renamed", false))
+                        .or(() ->
+                                old.map(VersionedResource::resource)
+                                        .filter(o -> References.replacesKey(o, resource))
+                                        .flatMap(o -> needed(o, "cannot be changed", false)));
         if (stays.isPresent()) {
             return stays.get();
         }

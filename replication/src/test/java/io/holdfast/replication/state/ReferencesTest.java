@@ -190,4 +190,14 @@ class ReferencesTest {
         Resource other = new GroupResource("daily", "nightly", "year", "disk").toResource(id(6));
         assertThat(References.rulesOtherwise(GROUP, other)).isTrue();
     }
+
+    @Test
+    void aKeyInUseIsNotWrittenOver() {
+        putAll();
+        done(put(KEY));
+        Resource other =
+                DomainKeyResource.of("default", id(99), 1, Map.of("recovery", new byte[8]))
+                        .toResource(KEY.id());
+        assertThat(refused(put(other))).contains("cannot be changed", "names it");
+    }
 }
