@@ -30,7 +30,8 @@ final class MovePhase {
             d.refuse(
                     "own members do not answer: "
                             + new TreeSet<>(e.silentMembers())
-                            + ". Start them, or remove them first.");
+                            + ". Start them. One that is lost for good is replaced at its address;"
+                            + " see: holdfast readmit --help");
         } else {
             d.become(SiteRole.DRAINING);
             d.attempt =
