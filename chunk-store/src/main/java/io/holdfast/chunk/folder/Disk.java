@@ -1,7 +1,8 @@
 package io.holdfast.chunk.folder;
 
-import java.io.Closeable;
-import java.io.EOFException;
+import io.holdfast.chunk.folder.PackHome.Appender;
+import io.holdfast.chunk.folder.PackHome.NotOpened;
+import io.holdfast.chunk.folder.PackHome.Stretch;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -38,47 +39,8 @@ interface Disk {
      */
     void keepOnly(Path file, List<Stretch> stretches) throws IOException;
 
-    /** Bytes of a file, from {@code from} up to {@code to}. */
-    record Stretch(long from, long to) {}
-
     /** Makes the names in a folder durable. @throws NotOpened when that was not even tried */
     void syncFolder(Path folder) throws IOException;
-
-    /** A folder could not be opened: what was to be done with it can be tried again. */
-    final class NotOpened extends IOException {
-        private static final long serialVersionUID = 1;
-
-        NotOpened(IOException cause) {
-            super(cause.getMessage(), cause);
-        }
-    }
-
-    /** A file that grows at its end. */
-    interface Appender extends Closeable {
-        /** Appends all the bytes, or throws; then the end of the file is unknown. */
-        void write(byte[] bytes, int offset, int length) throws IOException;
-
-        /** Makes all that was written durable, the length included. */
-        void sync() throws IOException;
-
-        /** Cuts the file. */
-        void truncate(long length) throws IOException;
-    }
-
-    /** True when there is no room: out of space, quota, or the process's file size limit. */
-    static boolean isFull(IOException e) {
-        String message = String.valueOf(e.getMessage());
-        return message.contains("No space left on device")
-                || message.contains("Disk quota exceeded")
-                || message.contains("File too large");
-    }
-
-    /** Whether the disk has lost what was asked for, and may well give what is next to it. */
-    static boolean isLost(IOException e) {
-        return e instanceof EOFException
-                || e instanceof NoSuchFileException
-                || String.valueOf(e.getMessage()).contains("Input/output error");
-    }
 
     /** The real one. */
     Disk REAL =

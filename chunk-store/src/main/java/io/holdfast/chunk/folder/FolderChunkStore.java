@@ -17,8 +17,6 @@ import io.holdfast.chunk.gc.GcEvent;
 import io.holdfast.chunk.gc.GcPlan;
 import io.holdfast.chunk.gc.GcState;
 import java.io.IOException;
-import java.nio.file.DirectoryIteratorException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +32,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The chunk store in a folder: one append log of frames, kept in packs.
+ * The chunk store in a folder: one append log of frames, kept in the packs of a {@link PackHome}.
  *
  * <pre>
  * STORE                     which incarnation this is ({@link StoreFile})
@@ -76,7 +74,6 @@ import org.jspecify.annotations.Nullable;
  * frame moves, so positions keep their meaning and readers are not disturbed. Which operations may run beside each other: all; the table is in {@code FORMAT.md}.
  */
 public final class FolderChunkStore implements CollectedStore {
-    static final String PACKS = "packs";
 
     /**
      * How a store is kept; may change between two openings.
@@ -106,21 +103,21 @@ public final class FolderChunkStore implements CollectedStore {
     /** A pack that is being written, or waits for its index. Guarded by {@link #lock}. */
     private static final class OpenPack {
         final int sequence;
-        final Path path;
-        final Disk.Appender file;
+        final String name;
+        final PackHome.Appender file;
         final List<PackIndexFile.Entry> entries;
         long end;
         long durableEnd;
 
         OpenPack(
                 int sequence,
-                Path path,
-                Disk.Appender file,
+                String name,
+                PackHome.Appender file,
                 List<PackIndexFile.Entry> entries,
                 long end,
                 long durableEnd) {
             this.sequence = sequence;
-            this.path = path;
+            this.name = name;
             this.file = file;
             this.entries = new ArrayList<>(entries);
             this.end = end;
@@ -129,14 +126,12 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     private final Path folder;
-    private final Path packs;
+    private final PackHome home;
     private final Options options;
-    private final Disk disk;
     private final StoreLock storeLock;
     private final UUID incarnation;
     private final List<Finding> findings;
     private final ChunkIndex index;
-    private final PackReaders readers;
     private final FileStore fileStore;
     private final ClosureProof proof = new ClosureProof();
     private final FolderCollector collector;
@@ -170,11 +165,13 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     static FolderChunkStore open(Path folder, Options options, Disk disk) throws IOException {
-        createFolders(folder.resolve(PACKS).toAbsolutePath(), disk);
+        FolderPackHome home = new FolderPackHome(folder, disk);
+        home.create();
         StoreLock storeLock = StoreLock.take(folder);
         try {
-            removeTemporary(folder);
-            return new FolderChunkStore(folder, options, disk, storeLock);
+            Files.deleteIfExists(folder.resolve(StoreFile.NAME + Disk.TEMPORARY));
+            home.removeTemporary();
+            return new FolderChunkStore(folder, home, options, disk, storeLock);
         } catch (IOException | RuntimeException e) {
             storeLock.close();
             throw e;
@@ -188,35 +185,11 @@ public final class FolderChunkStore implements CollectedStore {
      */
     public static Optional<UUID> findIncarnation(Path folder) throws IOException {
         Optional<UUID> named = StoreFile.read(folder);
-        return named.isPresent() ? named : FolderLoader.look(folder).incarnation();
-    }
-
-    /** What a process that died was about to put in the place of a file; nobody else writes here now. */
-    private static void removeTemporary(Path folder) throws IOException {
-        List<Path> left = new ArrayList<>(List.of(folder.resolve(StoreFile.NAME + Disk.TEMPORARY)));
-        try (DirectoryStream<Path> files =
-                Files.newDirectoryStream(folder.resolve(PACKS), "*" + Disk.TEMPORARY)) {
-            for (Path file : files) {
-                if (PackFormat.sequence(file, ".pack" + Disk.TEMPORARY).isPresent()
-                        || PackFormat.sequence(file, ".idx" + Disk.TEMPORARY).isPresent()) {
-                    left.add(file);
-                }
-            }
-        } catch (DirectoryIteratorException e) {
-            throw e.getCause();
+        if (named.isPresent()) {
+            return named;
         }
-        for (Path file : left) {
-            Files.deleteIfExists(file);
-        }
-    }
-
-    /** Makes what is absent, each name durable before anything is put below it. */
-    private static void createFolders(Path path, Disk disk) throws IOException {
-        Path parent = path.getParent();
-        if (!Files.isDirectory(path) && parent != null) {
-            createFolders(parent, disk);
-            Files.createDirectory(path);
-            disk.syncFolder(parent);
+        try (PackHome home = new FolderPackHome(folder, Disk.REAL)) {
+            return FolderLoader.look(folder, home).incarnation();
         }
     }
 
@@ -227,41 +200,41 @@ public final class FolderChunkStore implements CollectedStore {
      */
     public static List<Tailed> readInventory(Path folder) throws IOException {
         List<Tailed> inventory = new ArrayList<>();
-        FolderLoader.look(folder)
-                .load(pack -> {
-                    for (PackIndexFile.Entry entry : pack.entries()) {
-                        inventory.add(
-                                tailed(
-                                        new ChunkIndex.Located(
-                                                0,
-                                                entry.id(),
-                                                entry.kind(),
-                                                pack.sequence(),
-                                                entry.offset(),
-                                                entry.frameBytes(),
-                                                entry.damaged()),
-                                        pack.path()));
-                    }
-                });
+        try (PackHome home = new FolderPackHome(folder, Disk.REAL)) {
+            FolderLoader.look(folder, home)
+                    .load(pack -> {
+                        for (PackIndexFile.Entry entry : pack.entries()) {
+                            inventory.add(
+                                    tailed(
+                                            new ChunkIndex.Located(
+                                                    0,
+                                                    entry.id(),
+                                                    entry.kind(),
+                                                    pack.sequence(),
+                                                    entry.offset(),
+                                                    entry.frameBytes(),
+                                                    entry.damaged()),
+                                            home));
+                        }
+                    });
+        }
         return inventory;
     }
 
-    private FolderChunkStore(Path folder, Options options, Disk disk, StoreLock storeLock)
+    private FolderChunkStore(
+            Path folder, PackHome home, Options options, Disk disk, StoreLock storeLock)
             throws IOException {
         this.folder = folder;
-        this.packs = folder.resolve(PACKS);
+        this.home = home;
         this.options = options;
-        this.disk = disk;
         this.storeLock = storeLock;
         this.fileStore = Files.getFileStore(folder);
         SecureRandom random = new SecureRandom();
         this.index = new ChunkIndex(random.nextLong());
-        this.readers = new PackReaders(packs);
         this.repeated = new Repeated(folder);
         this.collector =
-                new FolderCollector(
-                        index, proof, this::read, folder, disk, readers, options.collection());
-        FolderLoader found = FolderLoader.look(folder);
+                new FolderCollector(index, proof, this::read, folder, home, options.collection());
+        FolderLoader found = FolderLoader.look(folder, home);
         this.incarnation = found.incarnation().orElseGet(UUID::randomUUID);
         if (!found.hasStoreFile()) {
             StoreFile.write(disk, folder, incarnation);
@@ -269,7 +242,7 @@ public final class FolderChunkStore implements CollectedStore {
         this.lastSequence = found.lastSequence();
         found.load(pack -> adopt(pack, pack.sequence() == lastSequence));
         this.findings = found.findings();
-        disk.syncFolder(packs);
+        home.syncNames();
         this.durableNames = lastSequence;
         index.publish(index.size());
         this.durableEnd =
@@ -280,7 +253,7 @@ public final class FolderChunkStore implements CollectedStore {
     private void adopt(FolderLoader.Pack pack, boolean last) throws IOException {
         if (pack.end() < PackFormat.HEADER_BYTES) {
             // Never finished, holds nothing: the next append makes a pack of this number.
-            Files.delete(pack.path());
+            home.drop(pack.sequence());
             if (last) {
                 lastSequence = pack.sequence() - 1;
             }
@@ -300,10 +273,15 @@ public final class FolderChunkStore implements CollectedStore {
             return;
         }
         // The page cache may hold what a killed process wrote and never synced.
-        Disk.Appender file = disk.append(pack.path(), pack.end());
+        PackHome.Appender file = home.appendTo(pack.sequence(), pack.end());
         OpenPack open =
                 new OpenPack(
-                        pack.sequence(), pack.path(), file, pack.entries(), pack.end(), pack.end());
+                        pack.sequence(),
+                        home.packName(pack.sequence()),
+                        file,
+                        pack.entries(),
+                        pack.end(),
+                        pack.end());
         boolean keep = last && pack.appendable() && pack.end() < options.packBytes();
         try {
             file.sync();
@@ -400,30 +378,30 @@ public final class FolderChunkStore implements CollectedStore {
             return current;
         }
         int sequence = lastSequence + 1;
-        Path path = packs.resolve(PackFormat.packName(sequence));
-        Disk.Appender file = null;
+        String name = home.packName(sequence);
+        PackHome.Appender file = null;
         try {
-            file = disk.append(path, 0);
+            file = home.appendTo(sequence, 0);
             byte[] header = PackFormat.header(incarnation, sequence);
             file.write(header, 0, header.length);
         } catch (IOException e) {
             // No frame is in it: removing it leaves the store as it was.
             closeQuietly(file);
             try {
-                Files.deleteIfExists(path);
+                home.drop(sequence);
             } catch (IOException left) {
                 e.addSuppressed(left); // opening again removes it
             }
-            throw Disk.isFull(e)
-                    ? refused("begin pack " + path, e)
-                    : notNow("begin pack " + path, e);
+            throw PackHome.isFull(e)
+                    ? refused("begin pack " + name, e)
+                    : notNow("begin pack " + name, e);
         }
         if (current != null) {
             rolled.add(current);
         }
         lastSequence = sequence;
         packCount++;
-        OpenPack begun = new OpenPack(sequence, path, file, List.of(), PackFormat.HEADER_BYTES, 0);
+        OpenPack begun = new OpenPack(sequence, name, file, List.of(), PackFormat.HEADER_BYTES, 0);
         tail = begun;
         return begun;
     }
@@ -439,9 +417,9 @@ public final class FolderChunkStore implements CollectedStore {
                 pack.file.truncate(pack.end);
             } catch (IOException cut) {
                 e.addSuppressed(cut);
-                throw fail("cut off a frame that was written in part to " + pack.path, e);
+                throw fail("cut off a frame that was written in part to " + pack.name, e);
             }
-            throw refused("append chunk " + id + " (" + length + " bytes) to " + pack.path, e);
+            throw refused("append chunk " + id + " (" + length + " bytes) to " + pack.name, e);
         }
     }
 
@@ -458,7 +436,7 @@ public final class FolderChunkStore implements CollectedStore {
 
     /** Full leaves the store at work; anything else stops it. */
     private StoreException refused(String what, IOException e) {
-        if (Disk.isFull(e)) {
+        if (PackHome.isFull(e)) {
             return new StoreException.Full(
                     "Refused to "
                             + what
@@ -513,7 +491,7 @@ public final class FolderChunkStore implements CollectedStore {
                 current.file.sync();
             }
             if (newNames) {
-                disk.syncFolder(packs);
+                home.syncNames();
             }
             for (OpenPack pack : sealing) {
                 if (tryIndex(pack)) {
@@ -527,11 +505,11 @@ public final class FolderChunkStore implements CollectedStore {
             syncing = false;
             synced.signalAll();
         }
-        if (problem instanceof Disk.NotOpened) {
-            throw notNow("fsync packs in " + packs, problem);
+        if (problem instanceof PackHome.NotOpened) {
+            throw notNow("fsync packs in " + home.name(), problem);
         }
         if (problem != null) {
-            throw fail("fsync packs in " + packs, problem);
+            throw fail("fsync packs in " + home.name(), problem);
         }
         // An append may have failed meanwhile, and cut off what was just synced.
         requireWritable();
@@ -562,8 +540,8 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     private void writeIndex(OpenPack pack) throws IOException {
-        disk.replace(
-                packs.resolve(PackFormat.indexName(pack.sequence)),
+        home.seal(
+                pack.sequence,
                 PackIndexFile.write(incarnation, pack.sequence, pack.end, pack.entries));
     }
 
@@ -717,7 +695,7 @@ public final class FolderChunkStore implements CollectedStore {
                         "Refused to sweep "
                                 + folder
                                 + ": the index of "
-                                + rolled.getFirst().path
+                                + rolled.getFirst().name
                                 + " could not be written. Free some space and sweep again",
                         new IOException("no index for pack " + rolled.getFirst().sequence));
             }
@@ -738,15 +716,15 @@ public final class FolderChunkStore implements CollectedStore {
         byte[] record = new byte[PackFormat.RECORD_BYTES];
         byte[] frame = new byte[at.frameBytes()];
         try {
-            readers.read(at.pack(), at.offset() - PackFormat.RECORD_BYTES, record);
-            readers.read(at.pack(), at.offset(), frame);
+            home.read(at.pack(), at.offset() - PackFormat.RECORD_BYTES, record);
+            home.read(at.pack(), at.offset(), frame);
         } catch (IOException e) {
-            if (Disk.isLost(e)) {
+            if (PackHome.isLost(e)) {
                 throw damaged(at, "the pack " + e.getMessage());
             }
             throw new StoreException.Failed(
                     "Could not read chunk %s from %s at offset %d: %s"
-                            .formatted(id, readers.path(at.pack()), at.offset(), e.getMessage()),
+                            .formatted(id, home.packName(at.pack()), at.offset(), e.getMessage()),
                     e);
         }
         if (PackFormat.frameBytes(record, 0) != frame.length) {
@@ -763,7 +741,7 @@ public final class FolderChunkStore implements CollectedStore {
         proof.forget();
         return new StoreException.Corrupt(
                 "Chunk %s in %s at offset %d is damaged: %s. Send it again or repair it from the other site"
-                        .formatted(at.id(), readers.path(at.pack()), at.offset(), why));
+                        .formatted(at.id(), home.packName(at.pack()), at.offset(), why));
     }
 
     @Override
@@ -783,7 +761,7 @@ public final class FolderChunkStore implements CollectedStore {
         for (int i = index.firstAfter(from); i < end && tail.size() < maxFrames; i++) {
             ChunkIndex.Located at = index.get(i);
             if (!index.gone(i)) {
-                tail.add(tailed(at, readers.path(at.pack())));
+                tail.add(tailed(at, home));
             }
         }
         return tail;
@@ -794,14 +772,18 @@ public final class FolderChunkStore implements CollectedStore {
         return index.stretch(from, to);
     }
 
-    private static Tailed tailed(ChunkIndex.Located at, Path pack) {
+    private static Tailed tailed(ChunkIndex.Located at, PackHome home) {
         return new Tailed(
                 at.id(),
                 at.kind(),
                 at.frameBytes(),
                 at.after(),
                 at.damaged()
-                        ? Optional.of("damaged in " + pack + " at offset " + at.offset())
+                        ? Optional.of(
+                                "damaged in "
+                                        + home.packName(at.pack())
+                                        + " at offset "
+                                        + at.offset())
                         : Optional.empty());
     }
 
@@ -812,7 +794,7 @@ public final class FolderChunkStore implements CollectedStore {
         for (int i = 0; i < end; i++) {
             if (index.kind(i) == FrameKind.PIECE && !index.gone(i)) {
                 ChunkIndex.Located at = index.get(i);
-                pieces.add(tailed(at, readers.path(at.pack())));
+                pieces.add(tailed(at, home));
             }
         }
         return pieces;
@@ -884,7 +866,7 @@ public final class FolderChunkStore implements CollectedStore {
         if (tail != null) {
             closeQuietly(tail.file);
         }
-        readers.close();
+        home.close();
         repeated.close();
         storeLock.close();
     }

@@ -22,7 +22,6 @@ import io.holdfast.standard.FormatException;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Site;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,7 +33,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Carries out what {@code GcMachine} decides for a folder. Its monitor guards the fates of all frames:
@@ -62,9 +60,7 @@ final class FolderCollector {
     private final ClosureProof proof;
     private final Reader reader;
     private final Path folder;
-    private final Path packs;
-    private final Disk disk;
-    private final PackReaders readers;
+    private final PackHome home;
     private final Fossils fossils = new Fossils();
     private final Set<UUID> sessions = new HashSet<>();
 
@@ -81,16 +77,13 @@ final class FolderCollector {
             ClosureProof proof,
             Reader reader,
             Path folder,
-            Disk disk,
-            PackReaders readers,
+            PackHome home,
             GcState.Config config) {
         this.index = index;
         this.proof = proof;
         this.reader = reader;
         this.folder = folder;
-        this.packs = folder.resolve(FolderChunkStore.PACKS);
-        this.disk = disk;
-        this.readers = readers;
+        this.home = home;
         this.state = GcState.fresh(config, new Epoch(0, Site.LOCAL));
     }
 
@@ -130,9 +123,7 @@ final class FolderCollector {
         Duration lock = lock(piece);
         return !piece.part()
                 && !lock.isZero()
-                && storeMicros - lock.toMillis() * 1_000
-                        < Files.getLastModifiedTime(packs.resolve(PackFormat.packName(pack)))
-                                .to(TimeUnit.MICROSECONDS);
+                && storeMicros - lock.toMillis() * 1_000 < home.writtenMicros(pack);
     }
 
     /**
@@ -313,8 +304,8 @@ final class FolderCollector {
     }
 
     private PackIndexFile.Content indexOf(int pack) throws IOException {
-        Path file = packs.resolve(PackFormat.indexName(pack));
-        return PackIndexFile.parse(Files.readAllBytes(file), file)
+        String file = home.indexName(pack);
+        return PackIndexFile.parse(home.index(pack), file)
                 .orElseThrow(() ->
                         new StoreException.Corrupt(
                                 "Index "
@@ -327,16 +318,16 @@ final class FolderCollector {
         PackIndexFile.Content content = indexOf(pack);
         List<PackIndexFile.Entry> stay =
                 content.entries().stream().filter(e -> !offsets.contains(e.offset())).toList();
-        disk.replace(
-                packs.resolve(PackFormat.indexName(pack)),
+        home.seal(
+                pack,
                 PackIndexFile.write(
                         content.incarnation(), content.sequence(), content.packBytes(), stay));
     }
 
     /** Makes holes of what no entry covers, when that is a fifth of the pack. */
     private void reclaim(PackIndexFile.Content pack) throws IOException {
-        List<Disk.Stretch> stretches = new ArrayList<>();
-        stretches.add(new Disk.Stretch(0, PackFormat.HEADER_BYTES));
+        List<PackHome.Stretch> stretches = new ArrayList<>();
+        stretches.add(new PackHome.Stretch(0, PackFormat.HEADER_BYTES));
         long kept = PackFormat.HEADER_BYTES;
         for (PackIndexFile.Entry entry : pack.entries()) {
             long from = (long) entry.offset() - PackFormat.RECORD_BYTES;
@@ -344,12 +335,11 @@ final class FolderCollector {
             if (entry.damaged()) {
                 return; // its pack stays as it is, for whoever looks into the damage
             }
-            stretches.add(new Disk.Stretch(from, to));
+            stretches.add(new PackHome.Stretch(from, to));
             kept += to - from;
         }
         if (muchGarbage(pack.packBytes() - kept, pack.packBytes())) {
-            disk.keepOnly(packs.resolve(PackFormat.packName(pack.sequence())), stretches);
-            readers.reopen((int) pack.sequence());
+            home.keepOnly((int) pack.sequence(), stretches);
         }
     }
 
@@ -449,7 +439,7 @@ final class FolderCollector {
                         order,
                         standing,
                         fates);
-        return plan.and(files.around(index, end, gone, readers));
+        return plan.and(files.around(index, end, gone, home));
     }
 
     private synchronized void beginWork() {

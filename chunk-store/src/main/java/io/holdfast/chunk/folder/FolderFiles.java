@@ -67,7 +67,7 @@ final class FolderFiles {
     /** Looks at all files in the folder of a store. */
     static FolderFiles in(Path folder) throws IOException {
         Path real = folder.toRealPath();
-        Path packs = real.resolve(FolderChunkStore.PACKS).toRealPath();
+        Path packs = real.resolve(FolderPackHome.PACKS).toRealPath();
         FolderFiles files = new FolderFiles(packs);
         files.walk(real);
         if (!packs.startsWith(real)) {
@@ -153,12 +153,12 @@ final class FolderFiles {
      * @param end number of the first frame that is not durable
      * @param gone frames that a sweep has removed
      */
-    List<GcPlan.Group> around(ChunkIndex index, int end, BitSet gone, PackReaders readers)
+    List<GcPlan.Group> around(ChunkIndex index, int end, BitSet gone, PackHome home)
             throws IOException {
         int size = index.size();
         int n = 0;
         for (Map.Entry<Integer, Long> pack : packBytes.entrySet()) {
-            Gaps gaps = new Gaps(pack.getKey(), pack.getValue(), readers);
+            Gaps gaps = new Gaps(pack.getKey(), pack.getValue(), home);
             for (; n < size && index.get(n).pack() <= pack.getKey(); n++) {
                 ChunkIndex.Located at = index.get(n);
                 if (at.pack() < pack.getKey() || gone.get(n)) {
@@ -187,17 +187,17 @@ final class FolderFiles {
     private final class Gaps {
         private final int pack;
         private final long packBytes;
-        private final PackReaders readers;
+        private final PackHome home;
         private long at;
         private long deleted;
         private long holes;
         private long unreadable;
         private boolean damaged;
 
-        Gaps(int pack, long packBytes, PackReaders readers) {
+        Gaps(int pack, long packBytes, PackHome home) {
             this.pack = pack;
             this.packBytes = packBytes;
-            this.readers = readers;
+            this.home = home;
             this.at = Math.min(PackFormat.HEADER_BYTES, packBytes);
             add(Why.HEADERS, at);
         }
@@ -212,7 +212,7 @@ final class FolderFiles {
         private void look(long to) throws IOException {
             while (at < to) {
                 byte[] record = new byte[(int) Math.min(PackFormat.RECORD_BYTES, to - at)];
-                readers.read(pack, at, record);
+                home.read(pack, at, record);
                 int frameBytes =
                         record.length < PackFormat.RECORD_BYTES
                                 ? -1

@@ -2,32 +2,26 @@ package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.SortedSet;
 import java.util.UUID;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what a store's folder holds, and says what should be done about it. Changes nothing. One pack at a time
+ * Reads what a store's {@link PackHome} holds, and says what should be done about it. Changes nothing. One pack at a time
  * is in memory: a store may have more frames than fit there with all that an index says of them.
  */
 final class FolderLoader {
     private final Path folder;
-    private final Path packs;
+    private final PackHome home;
     private final List<Finding> findings = new ArrayList<>();
-    private final SortedMap<Long, Path> packFiles;
-    private final SortedMap<Long, Path> indexFiles;
-    private final Set<Long> headless = new HashSet<>();
+    private final SortedSet<Integer> packs;
+    private final SortedSet<Integer> indexes;
+    private final Set<Integer> headless = new HashSet<>();
     private final boolean storeFile;
     private Optional<UUID> incarnation;
 
@@ -41,7 +35,6 @@ final class FolderLoader {
      */
     record Pack(
             int sequence,
-            Path path,
             List<PackIndexFile.Entry> entries,
             long end,
             long fileBytes,
@@ -53,13 +46,13 @@ final class FolderLoader {
         void take(Pack pack) throws IOException;
     }
 
-    private FolderLoader(Path folder) throws IOException {
+    private FolderLoader(Path folder, PackHome home) throws IOException {
         this.folder = folder;
-        this.packs = folder.resolve(FolderChunkStore.PACKS);
+        this.home = home;
         this.incarnation = StoreFile.read(folder);
         this.storeFile = incarnation.isPresent();
-        this.packFiles = files(".pack");
-        this.indexFiles = files(".idx");
+        this.packs = home.packs();
+        this.indexes = home.indexes();
     }
 
     /**
@@ -67,20 +60,20 @@ final class FolderLoader {
      *
      * @throws StoreException.Corrupt when a pack is another store's, or nothing says whose they are
      */
-    static FolderLoader look(Path folder) throws IOException {
-        FolderLoader found = new FolderLoader(folder);
-        for (Map.Entry<Long, Path> pack : found.packFiles.entrySet()) {
-            if (!found.checkHeader(pack.getValue(), pack.getKey())) {
-                found.headless.add(pack.getKey());
+    static FolderLoader look(Path folder, PackHome home) throws IOException {
+        FolderLoader found = new FolderLoader(folder, home);
+        for (int pack : found.packs) {
+            if (!found.checkHeader(pack)) {
+                found.headless.add(pack);
             }
         }
-        for (Path index : found.indexFiles.values()) {
+        for (int pack : found.indexes) {
             if (found.incarnation.isEmpty()) {
-                PackIndexFile.parse(Files.readAllBytes(index), index)
+                PackIndexFile.parse(home.index(pack), home.indexName(pack))
                         .ifPresent(content -> found.adopt(content.incarnation()));
             }
         }
-        if (found.incarnation.isEmpty() && !found.packFiles.isEmpty()) {
+        if (found.incarnation.isEmpty() && !found.packs.isEmpty()) {
             throw new StoreException.Corrupt(
                     "Refused store "
                             + folder
@@ -101,9 +94,9 @@ final class FolderLoader {
 
     /** Highest number of a pack that is or was here; 0 when there was none. */
     int lastSequence() {
-        long pack = packFiles.isEmpty() ? 0 : packFiles.lastKey();
-        long index = indexFiles.isEmpty() ? 0 : indexFiles.lastKey();
-        return (int) Math.max(pack, index);
+        int pack = packs.isEmpty() ? 0 : packs.last();
+        int index = indexes.isEmpty() ? 0 : indexes.last();
+        return Math.max(pack, index);
     }
 
     /** What {@link #load} has found to be told. */
@@ -113,24 +106,26 @@ final class FolderLoader {
 
     /** Reads every pack's index, or the pack where that is missing. */
     void load(Taker taker) throws IOException {
-        for (Map.Entry<Long, Path> pack : packFiles.entrySet()) {
-            boolean last = pack.getKey().equals(packFiles.lastKey());
-            taker.take(load(pack.getKey(), pack.getValue(), indexFiles.get(pack.getKey()), last));
+        for (int pack : packs) {
+            boolean last = pack == packs.last();
+            taker.take(load(pack, last));
         }
-        Set<Long> known = new HashSet<>(packFiles.keySet());
-        indexFiles.forEach((sequence, index) -> {
+        Set<Integer> known = new HashSet<>(packs);
+        indexes.forEach(sequence -> {
             if (known.add(sequence)) {
                 add(
                         Finding.Kind.PACK_LOST,
-                        "the pack of " + index + " is gone; its chunks count as missing");
+                        "the pack of "
+                                + home.indexName(sequence)
+                                + " is gone; its chunks count as missing");
             }
         });
-        long first = known.stream().mapToLong(Long::longValue).min().orElse(1);
-        for (long sequence = first; sequence < lastSequence(); sequence++) {
+        int first = known.stream().mapToInt(Integer::intValue).min().orElse(1);
+        for (int sequence = first; sequence < lastSequence(); sequence++) {
             if (!known.contains(sequence)) {
                 add(
                         Finding.Kind.PACK_LOST,
-                        packs.resolve(PackFormat.packName(sequence))
+                        home.packName(sequence)
                                 + " and its index are gone; its chunks count as missing");
             }
         }
@@ -143,64 +138,51 @@ final class FolderLoader {
         }
     }
 
-    private SortedMap<Long, Path> files(String suffix) throws IOException {
-        SortedMap<Long, Path> files = new TreeMap<>();
-        if (Files.isDirectory(packs)) {
-            try (Stream<Path> all = Files.list(packs)) {
-                all.forEach(file ->
-                        PackFormat.sequence(file, suffix)
-                                .filter(n -> n > 0 && n <= Integer.MAX_VALUE)
-                                .ifPresent(n -> files.put(n, file)));
-            }
-        }
-        return files;
-    }
-
-    private Pack load(long sequence, Path path, @Nullable Path indexFile, boolean last)
-            throws IOException {
+    private Pack load(int sequence, boolean last) throws IOException {
+        String name = home.packName(sequence);
+        boolean hasIndex = indexes.contains(sequence);
         boolean headerWhole = !headless.contains(sequence);
-        long fileBytes = Files.size(path);
-        Optional<PackIndexFile.Content> index = index(sequence, indexFile);
+        long fileBytes = home.bytes(sequence);
+        Optional<PackIndexFile.Content> index = hasIndex ? index(sequence) : Optional.empty();
         if (index.isPresent()) {
             if (!headerWhole) {
-                add(Finding.Kind.DAMAGE, "the header of " + path + " is damaged");
+                add(Finding.Kind.DAMAGE, "the header of " + name + " is damaged");
             }
-            return indexed(path, index.get(), fileBytes);
+            return indexed(name, index.get(), fileBytes);
         }
-        PackScanner.Scan scan = PackScanner.scan(path);
+        PackScanner.Scan scan = PackScanner.scan(home, sequence);
         if (scan.entries().isEmpty() && scan.holes().isEmpty() && !headerWhole && last) {
             // A crash while it was made: it never held a durable frame. The store makes it again.
-            add(Finding.Kind.TORN_TAIL, path + " was never finished; it holds nothing");
-            return new Pack((int) sequence, path, List.of(), 0, fileBytes, false, true);
+            add(Finding.Kind.TORN_TAIL, name + " was never finished; it holds nothing");
+            return new Pack(sequence, List.of(), 0, fileBytes, false, true);
         }
-        if (indexFile != null || !last) {
+        if (hasIndex || !last) {
             add(
                     Finding.Kind.INDEX_REBUILT,
                     "the index of "
-                            + path
-                            + (indexFile == null ? " was missing" : " was damaged")
+                            + name
+                            + (hasIndex ? " was damaged" : " was missing")
                             + "; built again from "
                             + scan.entries().size()
                             + " frames");
         }
         if (!headerWhole) {
-            add(Finding.Kind.DAMAGE, "the header of " + path + " is damaged");
+            add(Finding.Kind.DAMAGE, "the header of " + name + " is damaged");
         }
         for (PackScanner.Hole hole : scan.holes()) {
             add(
                     Finding.Kind.DAMAGE,
                     "%s is damaged from offset %d to %d; the chunks there count as missing"
-                            .formatted(path, hole.from(), hole.to()));
+                            .formatted(name, hole.from(), hole.to()));
         }
         if (scan.end() < scan.fileBytes()) {
             add(
                     Finding.Kind.TORN_TAIL,
                     "%s: %d bytes after offset %d are no whole frame; cut off"
-                            .formatted(path, scan.fileBytes() - scan.end(), scan.end()));
+                            .formatted(name, scan.fileBytes() - scan.end(), scan.end()));
         }
         return new Pack(
-                (int) sequence,
-                path,
+                sequence,
                 scan.entries(),
                 scan.end(),
                 fileBytes,
@@ -208,17 +190,16 @@ final class FolderLoader {
                 headerWhole && scan.holes().isEmpty());
     }
 
-    private Pack indexed(Path path, PackIndexFile.Content index, long fileBytes) {
+    private Pack indexed(String name, PackIndexFile.Content index, long fileBytes) {
         if (fileBytes != index.packBytes()) {
             add(
                     Finding.Kind.DAMAGE,
                     "%s has %d bytes, its index says %d; chunks beyond its end count as missing"
-                            .formatted(path, fileBytes, index.packBytes()));
+                            .formatted(name, fileBytes, index.packBytes()));
         }
         List<PackIndexFile.Entry> entries =
                 index.entries().stream().map(entry -> within(entry, fileBytes)).toList();
-        return new Pack(
-                (int) index.sequence(), path, entries, index.packBytes(), fileBytes, true, false);
+        return new Pack((int) index.sequence(), entries, index.packBytes(), fileBytes, true, false);
     }
 
     private static PackIndexFile.Entry within(PackIndexFile.Entry entry, long fileBytes) {
@@ -228,13 +209,9 @@ final class FolderLoader {
                         entry.id(), entry.kind(), entry.offset(), entry.frameBytes(), true);
     }
 
-    private Optional<PackIndexFile.Content> index(long sequence, @Nullable Path indexFile)
-            throws IOException {
-        if (indexFile == null) {
-            return Optional.empty();
-        }
+    private Optional<PackIndexFile.Content> index(int sequence) throws IOException {
         Optional<PackIndexFile.Content> index =
-                PackIndexFile.parse(Files.readAllBytes(indexFile), indexFile);
+                PackIndexFile.parse(home.index(sequence), home.indexName(sequence));
         return index.filter(content -> content.sequence() == sequence && sound(content))
                 .filter(content -> incarnation.equals(Optional.of(content.incarnation())));
     }
@@ -260,15 +237,16 @@ final class FolderLoader {
     }
 
     /** True when the header is whole. @throws StoreException.Corrupt when it is another store's */
-    private boolean checkHeader(Path path, long sequence) throws IOException {
+    private boolean checkHeader(int sequence) throws IOException {
+        String name = home.packName(sequence);
         byte[] bytes = new byte[PackFormat.HEADER_BYTES];
-        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "r")) {
-            if (file.length() < bytes.length) {
+        try (PackHome.Reader file = home.open(sequence)) {
+            if (file.bytes() < bytes.length) {
                 return false;
             }
-            file.readFully(bytes);
+            file.read(0, bytes, bytes.length);
         }
-        Optional<PackFormat.Header> header = PackFormat.parseHeader(bytes, path);
+        Optional<PackFormat.Header> header = PackFormat.parseHeader(bytes, name);
         if (header.isEmpty()) {
             return false;
         }
@@ -279,7 +257,7 @@ final class FolderLoader {
                     "Refused store %s: %s is pack %d of store %s, not pack %d of store %s; move it away"
                             .formatted(
                                     folder,
-                                    path,
+                                    name,
                                     header.get().sequence(),
                                     header.get().incarnation(),
                                     sequence,

@@ -85,7 +85,7 @@ final class PackFormat {
      *
      * @throws StoreException.Corrupt when it is whole, but of an unknown version
      */
-    static Optional<Header> parseHeader(byte[] bytes, Path file) throws StoreException.Corrupt {
+    static Optional<Header> parseHeader(byte[] bytes, String file) throws StoreException.Corrupt {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         if (bytes.length < HEADER_BYTES
                 || in.getInt(0) != MAGIC

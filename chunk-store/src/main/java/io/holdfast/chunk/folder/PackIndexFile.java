@@ -4,7 +4,6 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.StoreException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -74,7 +73,7 @@ final class PackIndexFile {
      *
      * @throws StoreException.Corrupt when it is whole, but of an unknown version
      */
-    static Optional<Content> parse(byte[] bytes, Path file) throws StoreException.Corrupt {
+    static Optional<Content> parse(byte[] bytes, String file) throws StoreException.Corrupt {
         int checkedBytes = bytes.length - PackFormat.DIGEST_BYTES;
         if (checkedBytes < HEAD_BYTES || (checkedBytes - HEAD_BYTES) % ENTRY_BYTES != 0) {
             return Optional.empty();

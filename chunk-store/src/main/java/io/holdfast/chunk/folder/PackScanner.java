@@ -6,8 +6,6 @@ import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.StoreException;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -23,8 +21,8 @@ import java.util.List;
 final class PackScanner {
     private static final int SEARCH_BYTES = 1 << 20;
 
-    private final Path path;
-    private final RandomAccessFile file;
+    private final String name;
+    private final PackHome.Reader file;
     private final long fileBytes;
     private final List<PackIndexFile.Entry> entries = new ArrayList<>();
     private final List<Hole> holes = new ArrayList<>();
@@ -42,17 +40,18 @@ final class PackScanner {
      */
     record Scan(List<PackIndexFile.Entry> entries, List<Hole> holes, long end, long fileBytes) {}
 
-    private PackScanner(Path path, RandomAccessFile file) throws IOException {
-        this.path = path;
+    private PackScanner(String name, PackHome.Reader file) throws IOException {
+        this.name = name;
         this.file = file;
-        this.fileBytes = file.length();
+        this.fileBytes = file.bytes();
     }
 
-    static Scan scan(Path path) throws IOException {
-        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "r")) {
-            return new PackScanner(path, file).scan();
+    static Scan scan(PackHome home, int pack) throws IOException {
+        String name = home.packName(pack);
+        try (PackHome.Reader file = home.open(pack)) {
+            return new PackScanner(name, file).scan();
         } catch (EOFException e) {
-            throw new StoreException.Failed("Pack " + path + " shrank while it was read", e);
+            throw new StoreException.Failed("Pack " + name + " shrank while it was read", e);
         }
     }
 
@@ -94,8 +93,7 @@ final class PackScanner {
         if (at + PackFormat.RECORD_BYTES > fileBytes) {
             return -1;
         }
-        file.seek(at);
-        file.readFully(frame, 0, PackFormat.RECORD_BYTES);
+        file.read(at, frame, PackFormat.RECORD_BYTES);
         return PackFormat.frameBytes(frame, 0);
     }
 
@@ -109,7 +107,7 @@ final class PackScanner {
         if (frame.length < frameBytes) {
             frame = new byte[frameBytes];
         }
-        file.readFully(frame, 0, frameBytes);
+        file.read(at + PackFormat.RECORD_BYTES, frame, frameBytes);
         boolean damaged = !Frame.id(frame, 0, frameBytes).equals(id);
         FrameKind kind;
         try {
@@ -118,7 +116,7 @@ final class PackScanner {
             if (!damaged) {
                 throw new StoreException.Corrupt(
                         "Refused pack %s: the frame at offset %d is whole, but: %s"
-                                .formatted(path, at, e.getMessage()));
+                                .formatted(name, at, e.getMessage()));
             }
             return null;
         }
@@ -131,8 +129,7 @@ final class PackScanner {
         byte[] window = new byte[SEARCH_BYTES];
         for (long at = from; at + PackFormat.RECORD_BYTES <= fileBytes; ) {
             int bytes = (int) Math.min(window.length, fileBytes - at);
-            file.seek(at);
-            file.readFully(window, 0, bytes);
+            file.read(at, window, bytes);
             int last = bytes - PackFormat.RECORD_BYTES;
             for (int i = 0; i <= last; i++) {
                 if (window[i] == 'H'

@@ -1,5 +1,8 @@
 package io.holdfast.chunk.folder;
 
+import io.holdfast.chunk.folder.PackHome.Appender;
+import io.holdfast.chunk.folder.PackHome.NotOpened;
+import io.holdfast.chunk.folder.PackHome.Stretch;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

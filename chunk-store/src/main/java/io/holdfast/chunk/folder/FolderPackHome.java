@@ -1,0 +1,186 @@
+package io.holdfast.chunk.folder;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * The home of packs in the folder {@code packs} of a store: one file for each pack, and one for each
+ * index. What is dropped of a pack becomes a hole of its file.
+ */
+final class FolderPackHome implements PackHome {
+    static final String PACKS = "packs";
+
+    private final Path packs;
+    private final Disk disk;
+    private final PackReaders readers;
+
+    /** The home in a store's folder, which need not exist; touches no file. */
+    FolderPackHome(Path folder, Disk disk) {
+        this.packs = folder.resolve(PACKS);
+        this.disk = disk;
+        this.readers = new PackReaders(packs);
+    }
+
+    /** Makes the folders that are absent, each name durable before anything is put below it. */
+    void create() throws IOException {
+        create(packs.toAbsolutePath());
+    }
+
+    private void create(Path path) throws IOException {
+        Path parent = path.getParent();
+        if (!Files.isDirectory(path) && parent != null) {
+            create(parent);
+            Files.createDirectory(path);
+            disk.syncFolder(parent);
+        }
+    }
+
+    /** Removes what a dead process was about to put in the place of a file. The caller has the store's lock. */
+    void removeTemporary() throws IOException {
+        List<Path> left = new ArrayList<>();
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(packs, "*" + Disk.TEMPORARY)) {
+            for (Path file : files) {
+                if (PackFormat.sequence(file, ".pack" + Disk.TEMPORARY).isPresent()
+                        || PackFormat.sequence(file, ".idx" + Disk.TEMPORARY).isPresent()) {
+                    left.add(file);
+                }
+            }
+        } catch (DirectoryIteratorException e) {
+            throw e.getCause();
+        }
+        for (Path file : left) {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    @Override
+    public Appender appendTo(int pack, long length) throws IOException {
+        return disk.append(packFile(pack), length);
+    }
+
+    @Override
+    public void syncNames() throws IOException {
+        disk.syncFolder(packs);
+    }
+
+    @Override
+    public void seal(int pack, byte[] index) throws IOException {
+        disk.replace(indexFile(pack), index);
+    }
+
+    @Override
+    public byte[] index(int pack) throws IOException {
+        return Files.readAllBytes(indexFile(pack));
+    }
+
+    @Override
+    public void read(int pack, long offset, byte[] target) throws IOException {
+        readers.read(pack, offset, target);
+    }
+
+    @Override
+    public Reader open(int pack) throws IOException {
+        return new OpenFile(new RandomAccessFile(packFile(pack).toFile(), "r"));
+    }
+
+    @Override
+    public SortedSet<Integer> packs() throws IOException {
+        return numbers(".pack");
+    }
+
+    @Override
+    public SortedSet<Integer> indexes() throws IOException {
+        return numbers(".idx");
+    }
+
+    private SortedSet<Integer> numbers(String suffix) throws IOException {
+        SortedSet<Integer> numbers = new TreeSet<>();
+        if (Files.isDirectory(packs)) {
+            try (Stream<Path> all = Files.list(packs)) {
+                all.forEach(file ->
+                        PackFormat.sequence(file, suffix)
+                                .filter(n -> n > 0 && n <= Integer.MAX_VALUE)
+                                .ifPresent(n -> numbers.add(n.intValue())));
+            }
+        }
+        return numbers;
+    }
+
+    @Override
+    public long bytes(int pack) throws IOException {
+        return Files.size(packFile(pack));
+    }
+
+    @Override
+    public long writtenMicros(int pack) throws IOException {
+        return Files.getLastModifiedTime(packFile(pack)).to(TimeUnit.MICROSECONDS);
+    }
+
+    @Override
+    public void drop(int pack) throws IOException {
+        Files.deleteIfExists(packFile(pack));
+        readers.reopen(pack);
+    }
+
+    @Override
+    public void keepOnly(int pack, List<Stretch> stretches) throws IOException {
+        disk.keepOnly(packFile(pack), stretches);
+        readers.reopen(pack);
+    }
+
+    @Override
+    public String name() {
+        return packs.toString();
+    }
+
+    @Override
+    public String packName(int pack) {
+        return packFile(pack).toString();
+    }
+
+    @Override
+    public String indexName(int pack) {
+        return indexFile(pack).toString();
+    }
+
+    private Path packFile(int pack) {
+        return readers.path(pack);
+    }
+
+    private Path indexFile(int pack) {
+        return packs.resolve(PackFormat.indexName(pack));
+    }
+
+    @Override
+    public void close() throws IOException {
+        readers.close();
+    }
+
+    private record OpenFile(RandomAccessFile file) implements Reader {
+        @Override
+        public long bytes() throws IOException {
+            return file.length();
+        }
+
+        @Override
+        public void read(long offset, byte[] target, int length) throws IOException {
+            file.seek(offset);
+            file.readFully(target, 0, length);
+        }
+
+        @Override
+        public void close() throws IOException {
+            file.close();
+        }
+    }
+}
