@@ -1,0 +1,540 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore.Usage;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.StoreException;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The one writer of a store's log: appends frames to the tail pack, makes them durable in groups, and
+ * seals full packs. Thread-safe.
+ *
+ * <p><b>Appending.</b> {@link #append} hashes a frame outside the lock and writes it to the
+ * tail pack under it; the file's page cache is the buffer. {@link #sync} lets one of all waiting
+ * callers fsync for them, then publishes the frames: readers, sessions, the shipper and
+ * acknowledgements see only what is published. An id that is being written by another session is not
+ * written again: the second append answers false, and its sync covers the first one's frame. A pack
+ * that would outgrow its limit is rolled: the next sync fsyncs it before the new pack, so that frames
+ * become durable in the order of the log, and then writes its index.
+ *
+ * <p><b>Disk full.</b> The part of the frame that was written is cut off again and {@link
+ * StoreException.Full} thrown; frames appended before stay, and the store works on when there is space.
+ *
+ * <p><b>Other errors.</b> After a failed fsync the kernel may have dropped the pages and call them
+ * clean, so the file cannot be believed any more. The store then cuts the tail back to what was durable
+ * (best effort) and refuses every append, sync and commit with {@link StoreException.Failed} until it
+ * is opened again; reads go on. It does not go on with a new pack by itself: frames of other sessions,
+ * appended and not yet synced, are gone, and their next sync must not succeed.
+ */
+final class PackWriter {
+    /** A pack that is being written, or waits for its index. Guarded by {@link #lock}. */
+    private static final class OpenPack {
+        final int sequence;
+        final String name;
+        final PackHome.Appender file;
+        final List<PackIndexFile.Entry> entries;
+        long end;
+        long durableEnd;
+
+        OpenPack(
+                int sequence,
+                String name,
+                PackHome.Appender file,
+                List<PackIndexFile.Entry> entries,
+                long end,
+                long durableEnd) {
+            this.sequence = sequence;
+            this.name = name;
+            this.file = file;
+            this.entries = new ArrayList<>(entries);
+            this.end = end;
+            this.durableEnd = durableEnd;
+        }
+    }
+
+    /** Where a frame stands, and whether it was appended just now. */
+    record Appended(int number, boolean isNew) {}
+
+    private final Path folder;
+    private final PackHome home;
+    private final UUID incarnation;
+    private final int packBytes;
+    private final ChunkIndex index;
+    private final FolderCollector collector;
+    private final Repeated repeated;
+    private final StoreLock storeLock;
+
+    /** Guards everything below, and the tail file's writes. */
+    private final ReentrantLock lock = new ReentrantLock();
+
+    private final Condition synced = lock.newCondition();
+    private final byte[] recordHeader = new byte[PackFormat.RECORD_BYTES];
+    private @Nullable OpenPack tail;
+    private final List<OpenPack> rolled = new ArrayList<>();
+    private int lastSequence;
+    private int packCount;
+    private int durableNames;
+    private boolean syncing;
+    private boolean closed;
+    private @Nullable IOException failure;
+    private volatile LogPosition durableEnd = LogPosition.START;
+
+    PackWriter(
+            Path folder,
+            PackHome home,
+            UUID incarnation,
+            int packBytes,
+            ChunkIndex index,
+            FolderCollector collector,
+            Repeated repeated,
+            StoreLock storeLock) {
+        this.folder = folder;
+        this.home = home;
+        this.incarnation = incarnation;
+        this.packBytes = packBytes;
+        this.index = index;
+        this.collector = collector;
+        this.repeated = repeated;
+        this.storeLock = storeLock;
+    }
+
+    /** Takes over the packs that opening has found, and publishes their frames. Called once, before all else. */
+    void recover(FolderLoader found) throws IOException {
+        lastSequence = found.lastSequence();
+        found.load(pack -> adopt(pack, pack.sequence() == lastSequence));
+        home.syncNames();
+        durableNames = lastSequence;
+        index.publish(index.size());
+        durableEnd = index.size() == 0 ? LogPosition.START : index.get(index.size() - 1).after();
+    }
+
+    /** Takes a pack that was found into the index; makes it durable and gives it an index file. */
+    private void adopt(FolderLoader.Pack pack, boolean last) throws IOException {
+        if (pack.end() < PackFormat.HEADER_BYTES) {
+            // Never finished, holds nothing: the next append makes a pack of this number.
+            home.drop(pack.sequence());
+            if (last) {
+                lastSequence = pack.sequence() - 1;
+            }
+            return;
+        }
+        packCount++;
+        for (PackIndexFile.Entry entry : pack.entries()) {
+            index.add(
+                    entry.id(),
+                    entry.kind(),
+                    pack.sequence(),
+                    entry.offset(),
+                    entry.frameBytes(),
+                    entry.damaged());
+        }
+        if (pack.indexed()) {
+            return;
+        }
+        // The page cache may hold what a killed process wrote and never synced.
+        PackHome.Appender file = home.appendTo(pack.sequence(), pack.end());
+        OpenPack open =
+                new OpenPack(
+                        pack.sequence(),
+                        home.packName(pack.sequence()),
+                        file,
+                        pack.entries(),
+                        pack.end(),
+                        pack.end());
+        boolean keep = last && pack.appendable() && pack.end() < packBytes;
+        try {
+            file.sync();
+        } catch (IOException e) {
+            file.close();
+            throw e;
+        }
+        if (keep) {
+            tail = open;
+        } else {
+            file.close();
+            tryIndex(open); // a full disk must not keep anyone from reading
+        }
+    }
+
+    /** Appends a checked frame unless the log has it, and pins it for the session either way. */
+    Appended append(UUID session, FrameKind kind, byte[] frame, int offset, int length)
+            throws IOException {
+        ChunkId id = Frame.id(frame, offset, length);
+        int held = collector.pin(session, id);
+        if (held >= 0) {
+            requireWritable();
+            return new Appended(held, false);
+        }
+        lock.lock();
+        try {
+            requireWritable();
+            held = collector.pin(session, id);
+            if (held >= 0) {
+                return new Appended(held, false);
+            }
+            OpenPack pack = tailFor(length);
+            write(pack, id, frame, offset, length);
+            int at = (int) pack.end + PackFormat.RECORD_BYTES;
+            pack.end = at + (long) length;
+            pack.entries.add(new PackIndexFile.Entry(id, kind, at, length, false));
+            index.add(id, kind, pack.sequence, at, length, false);
+            return new Appended(collector.pin(session, id), true);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** The pack for a frame of so many bytes: the tail, or a new one. */
+    private OpenPack tailFor(int frameBytes) throws IOException {
+        OpenPack current = tail;
+        if (current != null
+                && (current.entries.isEmpty()
+                        || current.entries.size() < PackFormat.MAX_FRAMES
+                                && current.end + PackFormat.RECORD_BYTES + frameBytes
+                                        <= packBytes)) {
+            return current;
+        }
+        int sequence = lastSequence + 1;
+        String name = home.packName(sequence);
+        PackHome.Appender file = null;
+        try {
+            file = home.appendTo(sequence, 0);
+            byte[] header = PackFormat.header(incarnation, sequence);
+            file.write(header, 0, header.length);
+        } catch (IOException e) {
+            // No frame is in it: removing it leaves the store as it was.
+            closeQuietly(file);
+            try {
+                home.drop(sequence);
+            } catch (IOException left) {
+                e.addSuppressed(left); // opening again removes it
+            }
+            throw PackHome.isFull(e)
+                    ? refused("begin pack " + name, e)
+                    : notNow("begin pack " + name, e);
+        }
+        if (current != null) {
+            rolled.add(current);
+        }
+        lastSequence = sequence;
+        packCount++;
+        OpenPack begun = new OpenPack(sequence, name, file, List.of(), PackFormat.HEADER_BYTES, 0);
+        tail = begun;
+        return begun;
+    }
+
+    private void write(OpenPack pack, ChunkId id, byte[] frame, int offset, int length)
+            throws IOException {
+        PackFormat.writeRecord(recordHeader, length, id);
+        try {
+            pack.file.write(recordHeader, 0, recordHeader.length);
+            pack.file.write(frame, offset, length);
+        } catch (IOException e) {
+            try {
+                pack.file.truncate(pack.end);
+            } catch (IOException cut) {
+                e.addSuppressed(cut);
+                throw fail("cut off a frame that was written in part to " + pack.name, e);
+            }
+            throw refused("append chunk " + id + " (" + length + " bytes) to " + pack.name, e);
+        }
+    }
+
+    /** Nothing has changed by it, so the next one may try again: too many files were open, for example. */
+    private static StoreException notNow(String what, IOException e) {
+        return new StoreException.Full(
+                "Could not "
+                        + what
+                        + ": "
+                        + e.getMessage()
+                        + ". Nothing acknowledged is lost; send again",
+                e);
+    }
+
+    /** Full leaves the store at work; anything else stops it. */
+    private StoreException refused(String what, IOException e) {
+        if (PackHome.isFull(e)) {
+            return new StoreException.Full(
+                    "Refused to "
+                            + what
+                            + ": no space left in "
+                            + folder
+                            + ". Nothing acknowledged is lost; free space and send again",
+                    e);
+        }
+        return fail(what, e);
+    }
+
+    /** Makes all frames durable that were appended before the call, and publishes them. */
+    LogPosition sync() throws IOException {
+        repeated.sync();
+        lock.lock();
+        try {
+            int target = index.size();
+            while (true) {
+                requireWritable();
+                if (index.durable() >= target) {
+                    return durableEnd;
+                }
+                if (!syncing) {
+                    return lead();
+                }
+                synced.awaitUninterruptibly();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Syncs for all who wait. Called and left with the lock held; releases it for the fsyncs. */
+    private LogPosition lead() throws IOException {
+        syncing = true;
+        int target = index.size();
+        int names = lastSequence;
+        boolean newNames = names > durableNames;
+        List<OpenPack> sealing = List.copyOf(rolled);
+        List<OpenPack> indexed = new ArrayList<>();
+        OpenPack current = tail;
+        long currentEnd = current == null ? 0 : current.end;
+        IOException problem = null;
+        lock.unlock();
+        try {
+            for (OpenPack pack : sealing) {
+                if (pack.durableEnd < pack.end) {
+                    pack.file.sync();
+                }
+            }
+            if (current != null) {
+                current.file.sync();
+            }
+            if (newNames) {
+                home.syncNames();
+            }
+            for (OpenPack pack : sealing) {
+                if (tryIndex(pack)) {
+                    indexed.add(pack);
+                }
+            }
+        } catch (IOException e) {
+            problem = e;
+        } finally {
+            lock.lock();
+            syncing = false;
+            synced.signalAll();
+        }
+        if (problem instanceof PackHome.NotOpened) {
+            throw notNow("fsync packs in " + home.name(), problem);
+        }
+        if (problem != null) {
+            throw fail("fsync packs in " + home.name(), problem);
+        }
+        // An append may have failed meanwhile, and cut off what was just synced.
+        requireWritable();
+        durableNames = names;
+        for (OpenPack pack : sealing) {
+            pack.durableEnd = pack.end;
+        }
+        for (OpenPack pack : indexed) {
+            rolled.remove(pack);
+            closeQuietly(pack.file);
+        }
+        if (current != null) {
+            current.durableEnd = currentEnd;
+        }
+        index.publish(target);
+        durableEnd = target == 0 ? LogPosition.START : index.get(target - 1).after();
+        return durableEnd;
+    }
+
+    /** Writes a sealed pack's index. Without it nothing is lost: it is tried again, or rebuilt. */
+    private boolean tryIndex(OpenPack pack) {
+        try {
+            writeIndex(pack);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private void writeIndex(OpenPack pack) throws IOException {
+        home.seal(
+                pack.sequence,
+                PackIndexFile.write(incarnation, pack.sequence, pack.end, pack.entries));
+    }
+
+    /** Ends the tail pack; every pack then has its index, or this throws. */
+    void seal() throws IOException {
+        lock.lock();
+        try {
+            requireWritable();
+            while (syncing) {
+                synced.awaitUninterruptibly();
+            }
+            if (tail != null && !tail.entries.isEmpty()) {
+                rolled.add(tail);
+                tail = null;
+            }
+            if (!rolled.isEmpty()) {
+                lead();
+            }
+            if (!rolled.isEmpty()) {
+                throw new StoreException.Full(
+                        "Refused to sweep "
+                                + folder
+                                + ": the index of "
+                                + rolled.getFirst().name
+                                + " could not be written. Free some space and sweep again",
+                        new IOException("no index for pack " + rolled.getFirst().sequence));
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Why the writer takes no more frames; empty while it does. */
+    Optional<String> failure() {
+        lock.lock();
+        try {
+            return Optional.ofNullable(failure).map(e -> String.valueOf(e.getMessage()));
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Stops all writing, and cuts off what the failed file may pretend to hold. Lock held. */
+    private StoreException.Failed fail(String what, IOException e) {
+        if (failure == null) {
+            failure = e;
+            for (OpenPack pack : rolled) {
+                cutBack(pack);
+            }
+            if (tail != null) {
+                cutBack(tail);
+            }
+        }
+        return new StoreException.Failed(
+                "Could not "
+                        + what
+                        + ": "
+                        + e.getMessage()
+                        + ". What was not acknowledged is lost; the store "
+                        + folder
+                        + " takes no more frames until it is opened again",
+                e);
+    }
+
+    private static void cutBack(OpenPack pack) {
+        try {
+            if (pack.durableEnd < pack.end) {
+                pack.file.truncate(pack.durableEnd);
+            }
+        } catch (IOException e) {
+            // The disk takes nothing any more; opening again checks every frame of this pack.
+        }
+    }
+
+    private void requireWritable() throws StoreException {
+        lock.lock();
+        try {
+            if (closed) {
+                throw new IllegalStateException("Store " + folder + " is closed");
+            }
+            if (failure != null) {
+                throw new StoreException.Failed(
+                        "Refused to write to store "
+                                + folder
+                                + ": writing failed before ("
+                                + failure.getMessage()
+                                + "). Check the disk and open the store again",
+                        failure);
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    LogPosition durableEnd() {
+        return durableEnd;
+    }
+
+    /** What the log holds at one moment, beside the given free and total bytes of its disk. */
+    Usage usage(long free, long disk) {
+        lock.lock();
+        try {
+            return new Usage(
+                    index.durable() - index.gone(),
+                    index.durableBytes(),
+                    packCount,
+                    free,
+                    disk,
+                    Math.max(0, ChunkIndex.mostFrames() - index.size()));
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Syncs unless writing has failed; then closes the home, and gives up the store's lock. */
+    void close() throws IOException {
+        lock.lock();
+        try {
+            if (closed) {
+                return;
+            }
+            try {
+                if (failure == null) {
+                    sync();
+                }
+            } finally {
+                letGo();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Closes without a sync. */
+    void abandon() throws IOException {
+        lock.lock();
+        try {
+            letGo();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void letGo() throws IOException {
+        while (syncing) {
+            synced.awaitUninterruptibly();
+        }
+        closed = true;
+        rolled.forEach(pack -> closeQuietly(pack.file));
+        if (tail != null) {
+            closeQuietly(tail.file);
+        }
+        home.close();
+        repeated.close();
+        storeLock.close();
+    }
+
+    private static void closeQuietly(@Nullable Closeable file) {
+        if (file != null) {
+            try {
+                file.close();
+            } catch (IOException e) {
+                // What it held is synced, or already told to be lost.
+            }
+        }
+    }
+}
