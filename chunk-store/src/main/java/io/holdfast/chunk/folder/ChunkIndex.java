@@ -62,6 +62,12 @@ final class ChunkIndex {
 
         /** Length in the low 24 bits, kind in 4 bits above; gone in bit 30, damaged in the sign. */
         final int[] shapes = new int[BLOCK];
+
+        /** How many frames of this block are not gone. */
+        int frames;
+
+        /** The bytes of those frames. */
+        long bytes;
     }
 
     /** One frame; {@code offset} is that of the frame in its pack. */
@@ -108,6 +114,8 @@ final class ChunkIndex {
             System.arraycopy(words, 0, in.ids, 4 * at, 4);
             in.packs[at] = pack;
             in.offsets[at] = offset;
+            in.frames++;
+            in.bytes += frameBytes;
             in.shapes[at] = frameBytes | kind.code() << LENGTH_BITS | (damaged ? DAMAGED : 0);
             if (damaged) {
                 this.damaged.set(size);
@@ -275,8 +283,12 @@ final class ChunkIndex {
         try {
             for (int n = numbers.nextSetBit(0); n >= 0; n = numbers.nextSetBit(n + 1)) {
                 if (!isGone(n)) {
-                    blocks[n >>> BLOCK_BITS].shapes[n & BLOCK - 1] |= GONE;
-                    durableBytes -= shape(n) & (1 << LENGTH_BITS) - 1;
+                    Block in = blocks[n >>> BLOCK_BITS];
+                    int frameBytes = shape(n) & (1 << LENGTH_BITS) - 1;
+                    in.shapes[n & BLOCK - 1] |= GONE;
+                    in.frames--;
+                    in.bytes -= frameBytes;
+                    durableBytes -= frameBytes;
                     gone++;
                 }
             }
@@ -341,15 +353,23 @@ final class ChunkIndex {
         }
     }
 
-    /** The visible frames between two positions, in some nanoseconds each. */
+    /** The visible frames between two positions. Polls ask for them, so a whole block counts by its sums. */
     ChunkStore.Stretch stretch(LogPosition from, LogPosition to) {
         lock.readLock().lock();
         try {
             int end = Math.min(durable, firstAfter(to));
             long frames = 0;
             long bytes = 0;
-            for (int n = firstAfter(from); n < end; n++) {
-                int shape = shape(n);
+            int n = firstAfter(from);
+            while (n < end) {
+                if ((n & BLOCK - 1) == 0 && end - n >= BLOCK) {
+                    Block whole = blocks[n >>> BLOCK_BITS];
+                    frames += whole.frames;
+                    bytes += whole.bytes;
+                    n += BLOCK;
+                    continue;
+                }
+                int shape = shape(n++);
                 if ((shape & GONE) == 0) {
                     frames++;
                     bytes += shape & (1 << LENGTH_BITS) - 1;

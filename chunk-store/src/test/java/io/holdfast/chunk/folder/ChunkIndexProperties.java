@@ -3,9 +3,11 @@ package io.holdfast.chunk.folder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -69,6 +71,39 @@ class ChunkIndexProperties {
         }
         assertThat(index.firstAfter(LogPosition.START)).isZero();
         assertThat(index.size()).isEqualTo(count);
+    }
+
+    @Test
+    void aStretchCountsWhatAWalkCounts() {
+        SplittableRandom random = new SplittableRandom(1);
+        ChunkIndex index = new ChunkIndex(1);
+        int durable = 30_000;
+        BitSet gone = new BitSet();
+        for (int i = 0; i < 40_000; i++) {
+            index.add(id(random, false), FrameKind.DATA, 1, 200 * i, 100 + i % 50, i % 99 == 0);
+            gone.set(i, i < durable && random.nextInt(5) == 0);
+        }
+        index.publish(durable);
+        index.remove(gone);
+        index.remove(gone);
+        int[] edges = {0, 1, 8191, 8192, 8193, 16_383, 16_384, 25_000, durable, 40_000};
+        for (int from : edges) {
+            for (int to : edges) {
+                long frames = 0;
+                long bytes = 0;
+                for (int i = from; i < Math.min(to, durable); i++) {
+                    if (!gone.get(i)) {
+                        frames++;
+                        bytes += 100 + i % 50;
+                    }
+                }
+                LogPosition begin = new LogPosition(1, 200L * from);
+                LogPosition end = new LogPosition(1, 200L * to);
+                assertThat(index.stretch(begin, end))
+                        .as("frames %d to %d", from, to)
+                        .isEqualTo(new ChunkStore.Stretch(frames, bytes));
+            }
+        }
     }
 
     @Test
