@@ -10,24 +10,20 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One catalog database: the pieces, the outbox of what was first recorded here, and the cursors of
@@ -57,9 +53,6 @@ public final class CatalogDatabase implements AutoCloseable {
     private static final int SWEEP_STEP = 20_000;
     private static final long NO_EPOCH = -1;
 
-    /** How many entries may wait before nobody looks whether one behind them can be applied. */
-    private static final int LOOK_AHEAD = 50;
-
     private static final int MAX_ASIDE = 100;
 
     private final ApplicationContext context;
@@ -68,13 +61,7 @@ public final class CatalogDatabase implements AutoCloseable {
     private final String product;
     private final boolean mariaDb;
     private final SynchronousTransactionManager<Connection> transactions;
-    private final PieceRepository pieces;
-    private final OptionalFieldRepository fields;
-    private final TombstoneRepository tombstones;
-    private final OutboxRepository outbox;
-    private final AppliedRepository applied;
-    private final AsideRepository asides;
-    private final FenceRepository fence;
+    private final CatalogTables tables;
     private final UUID database;
     private final AtomicLong durableSeq = new AtomicLong();
     private volatile Consumer<String> broken = why -> {};
@@ -106,25 +93,20 @@ public final class CatalogDatabase implements AutoCloseable {
         this.product = product;
         this.mariaDb = config.isMariaDb();
         this.transactions = CatalogContext.transactions(context);
-        this.pieces = context.getBean(PieceRepository.class);
-        this.fields = context.getBean(OptionalFieldRepository.class);
-        this.tombstones = context.getBean(TombstoneRepository.class);
-        this.outbox = context.getBean(OutboxRepository.class);
-        this.applied = context.getBean(AppliedRepository.class);
-        this.asides = context.getBean(AsideRepository.class);
-        this.fence = context.getBean(FenceRepository.class);
+        this.tables = CatalogTables.of(context);
         FenceEntity row =
                 transactions.executeWrite(status -> {
-                    if (fence.lock() == 0) {
-                        fence.save(
-                                new FenceEntity(
-                                        FenceEntity.ID,
-                                        UUID.randomUUID().toString(),
-                                        NO_EPOCH,
-                                        0,
-                                        1));
+                    if (tables.fence().lock() == 0) {
+                        tables.fence()
+                                .save(
+                                        new FenceEntity(
+                                                FenceEntity.ID,
+                                                UUID.randomUUID().toString(),
+                                                NO_EPOCH,
+                                                0,
+                                                1));
                     }
-                    return fence.findById(FenceEntity.ID).orElseThrow();
+                    return tables.fence().findById(FenceEntity.ID).orElseThrow();
                 });
         this.database = UUID.fromString(row.databaseId());
         this.durableSeq.set(row.lastSeq());
@@ -225,7 +207,7 @@ public final class CatalogDatabase implements AutoCloseable {
                     "Catalog database " + database + " was sent its own outbox",
                     "Check the addresses in the Replication rows");
         }
-        Gated gated = gated(origin, batch, gate);
+        GatedBatch gated = gated(origin, batch, gate);
         Consumer<String> step =
                 gated.entries().isEmpty() && gated.again().isEmpty()
                         ? seams.step()
@@ -328,21 +310,23 @@ public final class CatalogDatabase implements AutoCloseable {
                 tx -> {
                     List<String> ids = swept.stream().map(UUID::toString).toList();
                     if (!ids.isEmpty()) {
-                        for (TombstoneEntity row : tombstones.ofPieces(ids)) {
-                            fields.deleteOf(row.pieceId());
-                            pieces.deleteById(row.pieceId());
-                            asides.deleteAbout(row.pieceId());
-                            tombstones.deleteById(row.pieceId());
+                        for (TombstoneEntity row : tables.tombstones().ofPieces(ids)) {
+                            tables.fields().deleteOf(row.pieceId());
+                            tables.pieces().deleteById(row.pieceId());
+                            tables.asides().deleteAbout(row.pieceId());
+                            tables.tombstones().deleteById(row.pieceId());
                         }
                     }
-                    long first = outbox.firstSeq().orElse(Long.MAX_VALUE);
+                    long first = tables.outbox().firstSeq().orElse(Long.MAX_VALUE);
                     if (first <= outboxUpTo) {
-                        outbox.deleteUpTo(
-                                Math.min(
-                                        Math.min(outboxUpTo, durableSeq.get()),
-                                        first + SWEEP_STEP));
+                        tables.outbox()
+                                .deleteUpTo(
+                                        Math.min(
+                                                Math.min(outboxUpTo, durableSeq.get()),
+                                                first + SWEEP_STEP));
                     }
-                    return tombstones
+                    return tables
+                            .tombstones()
                             .after(after.map(UUID::toString).orElse(""), MAX_BATCH)
                             .stream()
                             .map(UUID::fromString)
@@ -353,7 +337,9 @@ public final class CatalogDatabase implements AutoCloseable {
     /** One piece, also a forgotten one. */
     public Optional<CatalogPiece> get(UUID piece) throws CatalogException {
         return read(() ->
-                pieces.findById(piece.toString()).map(row -> withFields(List.of(row)).getFirst()));
+                tables.pieces()
+                        .findById(piece.toString())
+                        .map(row -> tables.withFields(List.of(row)).getFirst()));
     }
 
     /**
@@ -366,9 +352,9 @@ public final class CatalogDatabase implements AutoCloseable {
             throws CatalogException {
         int rows = checkLimit(limit);
         return read(() -> {
-            List<PieceEntity> found = pieces.page(filter, after, rows + 1);
+            List<PieceEntity> found = tables.pieces().page(filter, after, rows + 1);
             boolean more = found.size() > rows;
-            List<CatalogPiece> page = withFields(more ? found.subList(0, rows) : found);
+            List<CatalogPiece> page = tables.withFields(more ? found.subList(0, rows) : found);
             return new CatalogPage(
                     page,
                     more
@@ -399,7 +385,7 @@ public final class CatalogDatabase implements AutoCloseable {
             return List.of();
         }
         List<OutboxEntry> entries = new ArrayList<>();
-        for (OutboxEntity row : read(() -> outbox.between(after, upTo))) {
+        for (OutboxEntity row : read(() -> tables.outbox().between(after, upTo))) {
             entries.add(CatalogCodec.outbox(row));
         }
         if (entries.size() != upTo - after) {
@@ -425,7 +411,7 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     private long firstSeq() throws CatalogException {
-        return read(() -> outbox.firstSeq().orElse(durableSeq.get() + 1));
+        return read(() -> tables.outbox().firstSeq().orElse(durableSeq.get() + 1));
     }
 
     /** The newest durable outbox entry; 0 for none. */
@@ -437,13 +423,13 @@ public final class CatalogDatabase implements AutoCloseable {
     public CatalogStatus status() throws CatalogException {
         return read(() -> {
             Map<UUID, CatalogStatus.Applied> cursors = new HashMap<>();
-            for (AppliedEntity row : applied.findAll()) {
+            for (AppliedEntity row : tables.applied().findAll()) {
                 cursors.put(
                         UUID.fromString(row.originDatabase()),
                         new CatalogStatus.Applied(row.seq(), Epoch.decode(row.epoch())));
             }
             List<CatalogStatus.Aside> waiting = new ArrayList<>();
-            for (AsideEntity row : asides.findAll()) {
+            for (AsideEntity row : tables.asides().findAll()) {
                 if (waiting.size() < MAX_ASIDE) {
                     waiting.add(
                             new CatalogStatus.Aside(
@@ -456,10 +442,10 @@ public final class CatalogDatabase implements AutoCloseable {
             long last = durableSeq.get();
             return new CatalogStatus(
                     database,
-                    outbox.firstSeq().orElse(last + 1),
+                    tables.outbox().firstSeq().orElse(last + 1),
                     last,
-                    obeyed(fence.findById(FenceEntity.ID).orElseThrow()),
-                    tombstones.countLivePieces(),
+                    obeyed(tables.fence().findById(FenceEntity.ID).orElseThrow()),
+                    tables.tombstones().countLivePieces(),
                     cursors,
                     waiting,
                     product);
@@ -525,7 +511,7 @@ public final class CatalogDatabase implements AutoCloseable {
 
     /** What a write does once it holds the lock. */
     private interface Work<T> {
-        T run(Transaction transaction) throws CatalogException;
+        T run(CatalogWrite transaction) throws CatalogException;
     }
 
     /** Carries a refusal through the transaction manager, which rolls back. */
@@ -543,7 +529,7 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     private <T> T write(Epoch epoch, Consumer<String> step, Work<T> work) throws CatalogException {
-        Transaction transaction = new Transaction();
+        CatalogWrite transaction = new CatalogWrite(tables, database);
         T result;
         try {
             result =
@@ -558,7 +544,7 @@ public final class CatalogDatabase implements AutoCloseable {
                         } catch (CatalogException e) {
                             throw new Abort(e);
                         } catch (RuntimeException e) {
-                            transaction.failure = e;
+                            transaction.failed(e);
                             throw e;
                         }
                     });
@@ -567,15 +553,15 @@ public final class CatalogDatabase implements AutoCloseable {
         } catch (RuntimeException thrown) {
             // SQLite rolls back by itself, and then what closes the transaction fails: name the
             // reason.
-            RuntimeException e = transaction.failure == null ? thrown : transaction.failure;
+            RuntimeException e = transaction.failureOr(thrown);
             tellIfBroken(e);
-            if (transaction.committing) {
+            if (transaction.committing()) {
                 throw new CatalogException.Unknown(database, e);
             }
             throw new CatalogException.Unavailable(database, e);
         }
         step.accept("committed");
-        durableSeq.accumulateAndGet(transaction.lastSeq, Math::max);
+        durableSeq.accumulateAndGet(transaction.lastSeq(), Math::max);
         return result;
     }
 
@@ -613,293 +599,19 @@ public final class CatalogDatabase implements AutoCloseable {
         return row.epoch() == NO_EPOCH ? Optional.empty() : Optional.of(Epoch.decode(row.epoch()));
     }
 
-    /** The open transaction of one write. Holds the lock on the fence row. */
-    private final class Transaction {
-        private Epoch epoch = new Epoch(0, Site.LOCAL);
-        private long firstSeq;
-        private long lastSeq;
-        private boolean committing;
-        private @Nullable RuntimeException failure;
-
-        void begin(Epoch given) throws CatalogException {
-            if (fence.lock() != 1) {
-                throw new IllegalStateException("Table fence has lost its row");
-            }
-            FenceEntity row = fence.findById(FenceEntity.ID).orElseThrow();
-            if (given.encoded() < row.epoch()) {
-                throw new CatalogException.StaleEpoch(database, given, Epoch.decode(row.epoch()));
-            }
-            if (given.encoded() > row.epoch()) {
-                fence.epoch(given.encoded());
-            }
-            epoch = given;
-            firstSeq = row.lastSeq();
-            lastSeq = row.lastSeq();
-        }
-
-        void end() {
-            if (lastSeq != firstSeq) {
-                fence.lastSeq(lastSeq);
-            }
-            committing = true;
-        }
-
-        private long append(CatalogChange change) {
-            outbox.save(CatalogCodec.outbox(new OutboxEntry(++lastSeq, epoch, change)));
-            return lastSeq;
-        }
-
-        long record(CatalogRow row) throws CatalogException {
-            if (place(row, false)) {
-                return append(new CatalogChange.Recorded(row));
-            }
-            return outbox.lastSeqOf(row.piece().toString(), CatalogCodec.RECORDED).orElse(0L);
-        }
-
-        long rebuild(List<CatalogRow> rows) throws CatalogException {
-            long added = 0;
-            for (CatalogRow row : rows) {
-                if (place(row, true)) {
-                    append(new CatalogChange.Rebuilt(row));
-                    added++;
-                }
-            }
-            return added;
-        }
-
-        long forget(UUID piece, String reason) throws CatalogException {
-            String id = piece.toString();
-            if (tombstones.existsById(id)) {
-                return outbox.lastSeqOf(id, CatalogCodec.FORGOTTEN).orElse(0L);
-            }
-            if (!pieces.existsById(id)) {
-                throw new CatalogException.NotFound(database, piece);
-            }
-            CatalogLimits.check("reason", reason, CatalogLimits.REASON);
-            Tombstone tombstone = new Tombstone(piece, reason, epoch);
-            bury(tombstone);
-            return append(new CatalogChange.Forgotten(tombstone));
-        }
-
-        long apply(UUID origin, Gated gated) throws CatalogException {
-            long cursor = cursor(origin);
-            for (OutboxEntry entry : gated.again()) {
-                if (change(entry) == null) {
-                    asides.deleteOf(origin.toString(), entry.seq());
-                }
-            }
-            switch (OutboxApply.plan(cursor, gated.entries())) {
-                case OutboxApply.Refuse(String message) -> throw refused(origin, message);
-                case OutboxApply.Apply(List<OutboxEntry> entries, long moved) -> {
-                    for (OutboxEntry entry : entries) {
-                        String why = gated.aside().get(entry.seq());
-                        if (why == null) {
-                            why = change(entry);
-                        }
-                        if (why != null) {
-                            setAside(origin, entry.seq(), entry.change().piece(), why);
-                        }
-                    }
-                    if (!entries.isEmpty()) {
-                        move(
-                                new AppliedEntity(
-                                        origin.toString(),
-                                        moved,
-                                        entries.getLast().epoch().encoded()));
-                    }
-                    return moved;
-                }
-            }
-        }
-
-        /** Applies an entry. @return why it cannot be; null when it is */
-        private @Nullable String change(OutboxEntry entry) {
-            try {
-                switch (entry.change()) {
-                    case CatalogChange.Recorded(CatalogRow row) -> place(row, false);
-                    case CatalogChange.Rebuilt(CatalogRow row) -> place(row, true);
-                    case CatalogChange.Forgotten(Tombstone tombstone) -> bury(tombstone);
-                    case CatalogChange.Elsewhere _ -> {}
-                }
-                return null;
-            } catch (CatalogException e) {
-                return String.valueOf(e.getMessage());
-            }
-        }
-
-        void copy(UUID origin, List<CatalogPiece> copied) {
-            for (CatalogPiece piece : copied) {
-                try {
-                    var _ = place(piece.row(), true);
-                    piece.forgotten().ifPresent(this::bury);
-                } catch (CatalogException e) {
-                    UUID id = piece.row().piece();
-                    long noEntry = Long.MIN_VALUE | id.getLeastSignificantBits();
-                    asides.deleteOf(origin.toString(), noEntry);
-                    setAside(origin, noEntry, id, String.valueOf(e.getMessage()));
-                }
-            }
-        }
-
-        private void setAside(UUID origin, long seq, UUID piece, String why) {
-            asides.save(
-                    new AsideEntity(
-                            new AsideEntity.Key(origin.toString(), seq),
-                            piece.toString(),
-                            why.substring(0, Math.min(why.length(), CatalogLimits.REASON))));
-        }
-
-        /** Puts a row where there is none, or over a rebuilt one. False: it is there already. */
-        private boolean place(CatalogRow row, boolean rebuilt) throws CatalogException {
-            CatalogLimits.check(row);
-            String id = row.piece().toString();
-            PieceEntity there = pieces.findById(id).orElse(null);
-            if (there == null) {
-                pieces.save(
-                        CatalogCodec.piece(
-                                row, rebuilt ? CatalogCodec.REBUILT : CatalogCodec.RECORDED));
-                fields.saveAll(CatalogCodec.optional(row));
-                return true;
-            }
-            CatalogRow known = withFields(List.of(there)).getFirst().row();
-            if (!known.header().equals(row.header())) {
-                throw different(known, row);
-            }
-            if (rebuilt) {
-                return false;
-            }
-            if (there.rowSource().equals(CatalogCodec.REBUILT)) {
-                pieces.update(CatalogCodec.piece(row, CatalogCodec.RECORDED));
-                fields.deleteOf(id);
-                fields.saveAll(CatalogCodec.optional(row));
-                return true;
-            }
-            if (!known.equals(row)) {
-                throw different(known, row);
-            }
-            return false;
-        }
-
-        private void move(AppliedEntity cursor) {
-            if (applied.existsById(cursor.originDatabase())) {
-                applied.update(cursor);
-            } else {
-                applied.save(cursor);
-            }
-        }
-
-        private void bury(Tombstone tombstone) {
-            if (!tombstones.existsById(tombstone.piece().toString())) {
-                tombstones.save(
-                        new TombstoneEntity(
-                                tombstone.piece().toString(),
-                                tombstone.reason(),
-                                tombstone.epoch().encoded()));
-            }
-        }
-    }
-
-    private static CatalogException.Corrupt different(CatalogRow known, CatalogRow given) {
-        return new CatalogException.Corrupt(
-                "Piece "
-                        + given.piece()
-                        + " is recorded with another content; recorded: "
-                        + known
-                        + "; given: "
-                        + given,
-                "Compare both with the PIECE frame in the storage, and keep the one that agrees");
-    }
-
-    private static CatalogException.Refused refused(UUID origin, String message) {
-        return new CatalogException.Refused(
-                "Batch of catalog database " + origin + " refused: " + message,
-                "Ask for this catalog's status, and send from the entry after the applied one");
-    }
-
-    private long cursor(UUID origin) {
-        return applied.findById(origin.toString()).map(AppliedEntity::seq).orElse(0L);
-    }
-
-    // ---------------------------------------------------------------- gate
-
-    /**
-     * What of a batch may be applied.
-     *
-     * @param entries its beginning
-     * @param aside those among them that cannot be, and why
-     * @param again entries that were set aside before, and can be applied now
-     * @param waiting the entry after them, if it waits
-     */
-    private record Gated(
-            List<OutboxEntry> entries,
-            Map<Long, String> aside,
-            List<OutboxEntry> again,
-            @Nullable OutboxEntry waiting,
-            String why) {}
-
     /** Asks the gate before the transaction: it may be slow, and the lock is everybody's. */
-    private Gated gated(UUID origin, List<OutboxEntry> batch, PieceGate gate)
+    private GatedBatch gated(UUID origin, List<OutboxEntry> batch, PieceGate gate)
             throws CatalogException {
-        long cursor = read(() -> cursor(origin));
+        long cursor = read(() -> tables.cursor(origin));
         List<OutboxEntry> fresh =
                 switch (OutboxApply.plan(cursor, batch)) {
-                    case OutboxApply.Refuse(String message) -> throw refused(origin, message);
+                    case OutboxApply.Refuse(String message) ->
+                            throw CatalogWrite.refused(origin, message);
                     case OutboxApply.Apply(List<OutboxEntry> entries, long moved) -> entries;
                 };
         Set<String> known = known(batch.stream().map(e -> e.change().piece()).toList());
-        Set<Long> before = read(() -> aside(origin));
-        List<OutboxEntry> again =
-                batch.stream()
-                        .filter(e -> e.seq() <= cursor && before.contains(e.seq()))
-                        .filter(e -> whyItWaits(e.change(), known, gate) == null)
-                        .toList();
-        Map<Long, String> held = new TreeMap<>();
-        int end = batch.size() - fresh.size();
-        int at = end;
-        for (OutboxEntry entry : fresh) {
-            at++;
-            String why = whyItWaits(entry.change(), known, gate);
-            if (why != null) {
-                held.put(entry.seq(), why);
-                if (held.size() > LOOK_AHEAD) {
-                    break;
-                }
-            } else if (held.isEmpty() || isNewRow(entry.change(), known)) {
-                end = at;
-            }
-        }
-        OutboxEntry waiting = end < batch.size() ? batch.get(end) : null;
-        String why = waiting == null ? "" : held.getOrDefault(waiting.seq(), "");
-        return new Gated(batch.subList(0, end), held, again, waiting, why);
-    }
-
-    private static boolean isNewRow(CatalogChange change, Set<String> known) {
-        return change.written().isPresent() && !known.contains(change.piece().toString());
-    }
-
-    private Set<Long> aside(UUID origin) {
-        Set<Long> found = new HashSet<>();
-        for (AsideEntity row : asides.findAll()) {
-            if (row.key().originDatabase().equals(origin.toString())) {
-                found.add(row.key().seq());
-            }
-        }
-        return found;
-    }
-
-    private static @Nullable String whyItWaits(
-            CatalogChange change, Set<String> known, PieceGate gate) {
-        if (!isNewRow(change, known)) {
-            return null;
-        }
-        CatalogRow row = change.written().orElseThrow();
-        try {
-            return gate.isDurable(row.header())
-                    ? null
-                    : "its PIECE frame " + row.header() + " is not durable at this site";
-        } catch (IOException e) {
-            return "its storage could not be asked: " + e.getMessage();
-        }
+        Set<Long> before = read(() -> tables.aside(origin));
+        return GatedBatch.of(batch, cursor, fresh, known, before, gate);
     }
 
     /** Pieces that have a row or a tombstone here. */
@@ -910,44 +622,9 @@ public final class CatalogDatabase implements AutoCloseable {
             return ids;
         }
         return read(() -> {
-            Set<String> known = new HashSet<>(pieces.known(ids));
-            tombstones.ofPieces(ids).forEach(row -> known.add(row.pieceId()));
+            Set<String> known = new HashSet<>(tables.pieces().known(ids));
+            tables.tombstones().ofPieces(ids).forEach(row -> known.add(row.pieceId()));
             return known;
         });
-    }
-
-    // ---------------------------------------------------------------- rows
-
-    private List<CatalogPiece> withFields(List<PieceEntity> rows) {
-        if (rows.isEmpty()) {
-            return List.of();
-        }
-        Map<String, Map<String, String>> optional = new LinkedHashMap<>();
-        rows.forEach(row -> optional.put(row.pieceId(), new TreeMap<>()));
-        Collection<String> ids = optional.keySet();
-        for (OptionalField field : fields.ofPieces(ids)) {
-            Map<String, String> of = optional.get(field.key().pieceId());
-            if (of != null) {
-                of.put(field.key().fieldName(), field.fieldValue());
-            }
-        }
-        Map<String, Tombstone> forgotten = new HashMap<>();
-        for (TombstoneEntity row : tombstones.ofPieces(ids)) {
-            forgotten.put(
-                    row.pieceId(),
-                    new Tombstone(
-                            UUID.fromString(row.pieceId()),
-                            row.reason(),
-                            Epoch.decode(row.epoch())));
-        }
-        List<CatalogPiece> found = new ArrayList<>(rows.size());
-        for (PieceEntity row : rows) {
-            Map<String, String> of = optional.get(row.pieceId());
-            found.add(
-                    new CatalogPiece(
-                            CatalogCodec.row(row, of == null ? Map.of() : of),
-                            Optional.ofNullable(forgotten.get(row.pieceId()))));
-        }
-        return found;
     }
 }

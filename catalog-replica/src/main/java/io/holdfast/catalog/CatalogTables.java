@@ -1,0 +1,86 @@
+package io.holdfast.catalog;
+
+import io.holdfast.standard.Epoch;
+import io.micronaut.context.ApplicationContext;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/** The tables of one catalog database, and the queries that its readers and writers share. Callers bring the transaction. */
+record CatalogTables(
+        PieceRepository pieces,
+        OptionalFieldRepository fields,
+        TombstoneRepository tombstones,
+        OutboxRepository outbox,
+        AppliedRepository applied,
+        AsideRepository asides,
+        FenceRepository fence) {
+    static CatalogTables of(ApplicationContext context) {
+        return new CatalogTables(
+                context.getBean(PieceRepository.class),
+                context.getBean(OptionalFieldRepository.class),
+                context.getBean(TombstoneRepository.class),
+                context.getBean(OutboxRepository.class),
+                context.getBean(AppliedRepository.class),
+                context.getBean(AsideRepository.class),
+                context.getBean(FenceRepository.class));
+    }
+
+    /** The last entry of another database's outbox that is applied or set aside here; 0 for none. */
+    long cursor(UUID origin) {
+        return applied.findById(origin.toString()).map(AppliedEntity::seq).orElse(0L);
+    }
+
+    /** The entries of another database's outbox that are set aside here. */
+    Set<Long> aside(UUID origin) {
+        Set<Long> found = new HashSet<>();
+        for (AsideEntity row : asides.findAll()) {
+            if (row.key().originDatabase().equals(origin.toString())) {
+                found.add(row.key().seq());
+            }
+        }
+        return found;
+    }
+
+    /** The pieces of these rows, each with its optional fields and its tombstone. */
+    List<CatalogPiece> withFields(List<PieceEntity> rows) {
+        if (rows.isEmpty()) {
+            return List.of();
+        }
+        Map<String, Map<String, String>> optional = new LinkedHashMap<>();
+        rows.forEach(row -> optional.put(row.pieceId(), new TreeMap<>()));
+        Collection<String> ids = optional.keySet();
+        for (OptionalField field : fields.ofPieces(ids)) {
+            Map<String, String> of = optional.get(field.key().pieceId());
+            if (of != null) {
+                of.put(field.key().fieldName(), field.fieldValue());
+            }
+        }
+        Map<String, Tombstone> forgotten = new HashMap<>();
+        for (TombstoneEntity row : tombstones.ofPieces(ids)) {
+            forgotten.put(
+                    row.pieceId(),
+                    new Tombstone(
+                            UUID.fromString(row.pieceId()),
+                            row.reason(),
+                            Epoch.decode(row.epoch())));
+        }
+        List<CatalogPiece> found = new ArrayList<>(rows.size());
+        for (PieceEntity row : rows) {
+            Map<String, String> of = optional.get(row.pieceId());
+            found.add(
+                    new CatalogPiece(
+                            CatalogCodec.row(row, of == null ? Map.of() : of),
+                            Optional.ofNullable(forgotten.get(row.pieceId()))));
+        }
+        return found;
+    }
+}

@@ -1,0 +1,86 @@
+package io.holdfast.catalog;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a batch from another database's outbox that the {@link PieceGate} lets through.
+ *
+ * @param entries the beginning of the batch
+ * @param aside those among them that cannot be, and why
+ * @param again entries that were set aside before, and can be applied now
+ * @param waiting the entry after them, if it waits
+ */
+record GatedBatch(
+        List<OutboxEntry> entries,
+        Map<Long, String> aside,
+        List<OutboxEntry> again,
+        @Nullable OutboxEntry waiting,
+        String why) {
+
+    /** How many entries may wait before nobody looks whether one behind them can be applied. */
+    private static final int LOOK_AHEAD = 50;
+
+    /**
+     * Asks the gate about each piece of a batch that is new here.
+     *
+     * @param cursor the last entry that is applied or set aside
+     * @param fresh the end of the batch that lies after the cursor
+     * @param known pieces that have a row or a tombstone here
+     * @param before entries that were set aside before
+     */
+    static GatedBatch of(
+            List<OutboxEntry> batch,
+            long cursor,
+            List<OutboxEntry> fresh,
+            Set<String> known,
+            Set<Long> before,
+            PieceGate gate) {
+        List<OutboxEntry> again =
+                batch.stream()
+                        .filter(e -> e.seq() <= cursor && before.contains(e.seq()))
+                        .filter(e -> whyItWaits(e.change(), known, gate) == null)
+                        .toList();
+        Map<Long, String> held = new TreeMap<>();
+        int end = batch.size() - fresh.size();
+        int at = end;
+        for (OutboxEntry entry : fresh) {
+            at++;
+            String why = whyItWaits(entry.change(), known, gate);
+            if (why != null) {
+                held.put(entry.seq(), why);
+                if (held.size() > LOOK_AHEAD) {
+                    break;
+                }
+            } else if (held.isEmpty() || isNewRow(entry.change(), known)) {
+                end = at;
+            }
+        }
+        OutboxEntry waiting = end < batch.size() ? batch.get(end) : null;
+        String why = waiting == null ? "" : held.getOrDefault(waiting.seq(), "");
+        return new GatedBatch(batch.subList(0, end), held, again, waiting, why);
+    }
+
+    private static boolean isNewRow(CatalogChange change, Set<String> known) {
+        return change.written().isPresent() && !known.contains(change.piece().toString());
+    }
+
+    private static @Nullable String whyItWaits(
+            CatalogChange change, Set<String> known, PieceGate gate) {
+        if (!isNewRow(change, known)) {
+            return null;
+        }
+        CatalogRow row = change.written().orElseThrow();
+        try {
+            return gate.isDurable(row.header())
+                    ? null
+                    : "its PIECE frame " + row.header() + " is not durable at this site";
+        } catch (IOException e) {
+            return "its storage could not be asked: " + e.getMessage();
+        }
+    }
+}
