@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.LogPosition;
-import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.modeswitch.Profile;
 import io.holdfast.replication.proto.cluster.v1.ChangeKind;
 import io.holdfast.replication.proto.cluster.v1.Text;
@@ -34,7 +33,7 @@ import java.util.UUID;
 
 /**
  * Values to and from {@code cluster.proto}. Maps are written sorted, so equal values have equal
- * bytes.
+ * bytes. {@link EntryCodec}, {@link ReturnCodec} and {@link StateCodec} build on these values.
  */
 final class Codec {
     private Codec() {}
@@ -127,356 +126,7 @@ final class Codec {
         return new FormatException(what, String.valueOf(e.getMessage()), 0, "cluster.proto");
     }
 
-    // ------------------------------------------------------------------ entries
-
-    static io.holdfast.replication.proto.cluster.v1.Entry entry(Entry entry) {
-        var b =
-                io.holdfast.replication.proto.cluster.v1.Entry.newBuilder()
-                        .setVersion(Entry.VERSION)
-                        .setOperation(uuid(entry.operation()))
-                        .setEpoch(epoch(entry.epoch()))
-                        .setTimeMicros(entry.timeMicros());
-        switch (entry.command()) {
-            case Command.PutMbr c -> b.getPutMbrBuilder().setMbr(mbr(c.mbr()));
-            case Command.PutResource c ->
-                    b.getPutResourceBuilder()
-                            .setResource(resource(c.resource()))
-                            .setExpectedVersion(c.expectedVersion());
-            case Command.DeleteResource c ->
-                    b.getDeleteResourceBuilder()
-                            .setId(uuid(c.id()))
-                            .setExpectedVersion(c.expectedVersion());
-            case Command.JobOpened c ->
-                    b.getJobOpenedBuilder()
-                            .setJob(job(c.job()))
-                            .setKind(c.kind())
-                            .setClient(uuid(c.client()))
-                            .setLevel(c.level())
-                            .setContinues(optionalUuid(c.continues()));
-            case Command.JobEnded c -> {
-                var end =
-                        b.getJobEndedBuilder()
-                                .setJob(uuid(c.job()))
-                                .setState(c.state().name())
-                                .setTotals(totals(c.totals()))
-                                .setMessage(c.message());
-                c.row().ifPresent(r -> end.setRow(row(r)));
-                c.pieceHeader().ifPresent(h -> end.setPieceHeader(ByteString.copyFrom(h.bytes())));
-                c.stored().ifPresent(s -> end.setStored(position(s)));
-            }
-            case Command.ProtectedMark c -> b.getProtectedMarkBuilder().setJob(uuid(c.job()));
-            case Command.PieceRecovered c ->
-                    b.getPieceRecoveredBuilder()
-                            .setJob(jobRecord(c.job()))
-                            .setFromLineage(uuid(c.fromLineage()));
-            case Command.ReplStateChange c ->
-                    b.getReplStateChangeBuilder()
-                            .setState(c.state().mode().name())
-                            .setSinceMicros(c.state().sinceMicros())
-                            .setLastProtectedIndex(c.state().lastProtectedIndex());
-            case Command.EpochChange c -> b.setEpochChange(epochChange(c));
-            case Command.SwitchPrepare c ->
-                    b.getSwitchPrepareBuilder()
-                            .setTarget(c.target().word())
-                            .setReason(c.reason())
-                            .setOperator(c.operator())
-                            .setLimitMillis(c.limitMillis());
-            case Command.SwitchAbort c -> b.getSwitchAbortBuilder().setReason(c.reason());
-            case Command.SetSuspended c ->
-                    b.getSetSuspendedBuilder().addAllClients(suspensions(c.clients()));
-            case Command.AuditNote c ->
-                    b.getAuditNoteBuilder()
-                            .setWho(c.who())
-                            .setWhat(c.what())
-                            .setSubject(c.subject());
-            case Command.SeedBegin c ->
-                    b.getSeedBeginBuilder()
-                            .setSeed(uuid(c.seed()))
-                            .setTotalBytes(c.totalBytes())
-                            .setSha256(c.sha256());
-            case Command.SeedChunk c ->
-                    b.getSeedChunkBuilder()
-                            .setSeed(uuid(c.seed()))
-                            .setSequence(c.sequence())
-                            .setData(c.data());
-            case Command.ReportBegin c ->
-                    b.getReportBeginBuilder()
-                            .setMember(c.member())
-                            .setReport(uuid(c.report()))
-                            .setTotalBytes(c.totalBytes())
-                            .setSha256(c.sha256());
-            case Command.ReportChunk c ->
-                    b.getReportChunkBuilder()
-                            .setReport(uuid(c.report()))
-                            .setSequence(c.sequence())
-                            .setData(c.data());
-            case Command.ReportEnd c -> b.getReportEndBuilder().setReport(uuid(c.report()));
-            case Command.ReportSigned c ->
-                    b.getReportSignedBuilder()
-                            .setLineage(uuid(c.lineage()))
-                            .setWho(c.who())
-                            .setReason(c.reason());
-            case Command.StorageFailover c ->
-                    b.getStorageFailoverBuilder()
-                            .setStorage(endpoint(c.storage()))
-                            .setServedAt(c.servedAt().word())
-                            .addAllLost(c.lost().stream().map(Codec::uuid).toList())
-                            .setWho(c.who())
-                            .setReason(c.reason());
-            case Command.StorageFailback c ->
-                    b.getStorageFailbackBuilder()
-                            .setStorage(endpoint(c.storage()))
-                            .addAllFound(c.found().stream().map(Codec::uuid).toList())
-                            .setWho(c.who());
-            case Command.Expire c -> {
-                var e = b.getExpireBuilder().setWho(c.who()).setOnlyAt(optionalSite(c.onlyAt()));
-                c.pieces().forEach(one -> e.addPieces(expiring(one)));
-            }
-            case Command.EndLater c ->
-                    b.getEndLaterBuilder()
-                            .addAllPieces(c.pieces().stream().map(Codec::expiring).toList())
-                            .setHold(optionalUuid(c.hold()))
-                            .setDueMicros(c.dueMicros())
-                            .setWho(c.who())
-                            .setReason(c.reason());
-            case Command.TakeBack c ->
-                    b.getTakeBackBuilder()
-                            .addAllIds(c.ids().stream().map(Codec::uuid).toList())
-                            .setWho(c.who())
-                            .setReason(c.reason());
-            case Command.ExpirySettled c ->
-                    b.getExpirySettledBuilder()
-                            .addAllPieces(c.pieces().stream().map(Codec::uuid).toList());
-            case Command.HoldAdd c ->
-                    b.getHoldAddBuilder()
-                            .setHold(uuid(c.hold()))
-                            .setPiece(optionalUuid(c.piece()))
-                            .setClient(optionalUuid(c.client()))
-                            .setWho(c.who())
-                            .setReason(c.reason());
-            case Command.HoldRelease c ->
-                    b.getHoldReleaseBuilder()
-                            .setHold(uuid(c.hold()))
-                            .setWho(c.who())
-                            .setReason(c.reason());
-            case Command.GcBegin c ->
-                    b.getGcBeginBuilder()
-                            .setRun(uuid(c.run()))
-                            .setStorage(endpoint(c.storage()))
-                            .setSite(c.site().word())
-                            .setWork(c.work().name())
-                            .setNode(c.node());
-            case Command.GcEnd c ->
-                    b.getGcEndBuilder()
-                            .setRun(uuid(c.run()))
-                            .setOutcome(c.outcome())
-                            .addAllReasons(c.reasons())
-                            .setFrames(c.frames())
-                            .setBytes(c.bytes());
-            case Command.AbandonSite c ->
-                    b.getAbandonSiteBuilder()
-                            .setSite(c.site().word())
-                            .setWho(c.who())
-                            .setReason(c.reason());
-            case Command.SetAutoFailover c ->
-                    b.getSetAutoFailoverBuilder()
-                            .setOn(c.on())
-                            .setWho(c.who())
-                            .setReason(c.reason())
-                            .setRequires(c.requires().map(Profile.Requires::word).orElse(""));
-            case Command.SetAckPolicy c ->
-                    b.getSetAckPolicyBuilder()
-                            .setPolicy(c.policy().word())
-                            .setWho(c.who())
-                            .setReason(c.reason());
-            case Command.SeedEnd c ->
-                    b.getSeedEndBuilder()
-                            .setSeed(uuid(c.seed()))
-                            .setEpochChange(epochChange(c.change()));
-        }
-        return b.build();
-    }
-
-    static Entry entry(ByteString bytes) {
-        try {
-            var e = io.holdfast.replication.proto.cluster.v1.Entry.parseFrom(bytes);
-            requireVersion("a log entry", e.getVersion(), Entry.VERSION);
-            return new Entry(
-                    uuid(e.getOperation()), epoch(e.getEpoch()), e.getTimeMicros(), command(e));
-        } catch (InvalidProtocolBufferException e) {
-            throw damaged("log entry", e);
-        }
-    }
-
-    private static Command command(io.holdfast.replication.proto.cluster.v1.Entry e) {
-        return switch (e.getCommandCase()) {
-            case PUT_MBR -> new Command.PutMbr(mbr(e.getPutMbr().getMbr()));
-            case PUT_RESOURCE ->
-                    new Command.PutResource(
-                            resource(e.getPutResource().getResource()),
-                            e.getPutResource().getExpectedVersion());
-            case DELETE_RESOURCE ->
-                    new Command.DeleteResource(
-                            uuid(e.getDeleteResource().getId()),
-                            e.getDeleteResource().getExpectedVersion());
-            case JOB_OPENED ->
-                    new Command.JobOpened(
-                            job(e.getJobOpened().getJob()),
-                            e.getJobOpened().getKind(),
-                            uuid(e.getJobOpened().getClient()),
-                            e.getJobOpened().getLevel(),
-                            optionalUuid(e.getJobOpened().getContinues()));
-            case JOB_ENDED -> {
-                var c = e.getJobEnded();
-                yield new Command.JobEnded(
-                        uuid(c.getJob()),
-                        JobState.ofWord(c.getState()),
-                        c.hasRow() ? Optional.of(row(c.getRow())) : Optional.empty(),
-                        chunkId(c.getPieceHeader()),
-                        totals(c.getTotals()),
-                        c.getMessage(),
-                        c.hasStored() ? Optional.of(position(c.getStored())) : Optional.empty());
-            }
-            case PROTECTED_MARK -> new Command.ProtectedMark(uuid(e.getProtectedMark().getJob()));
-            case PIECE_RECOVERED ->
-                    new Command.PieceRecovered(
-                            jobRecord(e.getPieceRecovered().getJob()),
-                            uuid(e.getPieceRecovered().getFromLineage()));
-            case REPL_STATE_CHANGE ->
-                    new Command.ReplStateChange(
-                            new ReplState(
-                                    ReplState.Mode.ofWord(e.getReplStateChange().getState()),
-                                    e.getReplStateChange().getSinceMicros(),
-                                    e.getReplStateChange().getLastProtectedIndex()));
-            case EPOCH_CHANGE -> epochChange(e.getEpochChange());
-            case SWITCH_PREPARE ->
-                    new Command.SwitchPrepare(
-                            Site.ofWord(e.getSwitchPrepare().getTarget()),
-                            e.getSwitchPrepare().getReason(),
-                            e.getSwitchPrepare().getOperator(),
-                            e.getSwitchPrepare().getLimitMillis());
-            case SWITCH_ABORT -> new Command.SwitchAbort(e.getSwitchAbort().getReason());
-            case SET_SUSPENDED -> {
-                Map<UUID, String> clients = new TreeMap<>();
-                e.getSetSuspended()
-                        .getClientsList()
-                        .forEach(s -> clients.put(uuid(s.getClient()), s.getReason()));
-                yield new Command.SetSuspended(clients);
-            }
-            case AUDIT_NOTE ->
-                    new Command.AuditNote(
-                            e.getAuditNote().getWho(),
-                            e.getAuditNote().getWhat(),
-                            e.getAuditNote().getSubject());
-            case SEED_BEGIN ->
-                    new Command.SeedBegin(
-                            uuid(e.getSeedBegin().getSeed()),
-                            e.getSeedBegin().getTotalBytes(),
-                            e.getSeedBegin().getSha256());
-            case SEED_CHUNK ->
-                    new Command.SeedChunk(
-                            uuid(e.getSeedChunk().getSeed()),
-                            e.getSeedChunk().getSequence(),
-                            e.getSeedChunk().getData());
-            case SEED_END ->
-                    new Command.SeedEnd(
-                            uuid(e.getSeedEnd().getSeed()),
-                            epochChange(e.getSeedEnd().getEpochChange()));
-            case REPORT_BEGIN ->
-                    new Command.ReportBegin(
-                            e.getReportBegin().getMember(),
-                            uuid(e.getReportBegin().getReport()),
-                            e.getReportBegin().getTotalBytes(),
-                            e.getReportBegin().getSha256());
-            case REPORT_CHUNK ->
-                    new Command.ReportChunk(
-                            uuid(e.getReportChunk().getReport()),
-                            e.getReportChunk().getSequence(),
-                            e.getReportChunk().getData());
-            case REPORT_END -> new Command.ReportEnd(uuid(e.getReportEnd().getReport()));
-            case REPORT_SIGNED ->
-                    new Command.ReportSigned(
-                            uuid(e.getReportSigned().getLineage()),
-                            e.getReportSigned().getWho(),
-                            e.getReportSigned().getReason());
-            case STORAGE_FAILOVER ->
-                    new Command.StorageFailover(
-                            endpoint(e.getStorageFailover().getStorage()),
-                            Site.ofWord(e.getStorageFailover().getServedAt()),
-                            uuids(e.getStorageFailover().getLostList()),
-                            e.getStorageFailover().getWho(),
-                            e.getStorageFailover().getReason());
-            case STORAGE_FAILBACK ->
-                    new Command.StorageFailback(
-                            endpoint(e.getStorageFailback().getStorage()),
-                            uuids(e.getStorageFailback().getFoundList()),
-                            e.getStorageFailback().getWho());
-            case EXPIRE ->
-                    new Command.Expire(
-                            e.getExpire().getPiecesList().stream().map(Codec::expiring).toList(),
-                            e.getExpire().getWho(),
-                            optionalSite(e.getExpire().getOnlyAt()));
-            case END_LATER ->
-                    new Command.EndLater(
-                            e.getEndLater().getPiecesList().stream().map(Codec::expiring).toList(),
-                            optionalUuid(e.getEndLater().getHold()),
-                            e.getEndLater().getDueMicros(),
-                            e.getEndLater().getWho(),
-                            e.getEndLater().getReason());
-            case TAKE_BACK ->
-                    new Command.TakeBack(
-                            uuids(e.getTakeBack().getIdsList()),
-                            e.getTakeBack().getWho(),
-                            e.getTakeBack().getReason());
-            case EXPIRY_SETTLED ->
-                    new Command.ExpirySettled(uuids(e.getExpirySettled().getPiecesList()));
-            case HOLD_ADD ->
-                    new Command.HoldAdd(
-                            uuid(e.getHoldAdd().getHold()),
-                            optionalUuid(e.getHoldAdd().getPiece()),
-                            optionalUuid(e.getHoldAdd().getClient()),
-                            e.getHoldAdd().getWho(),
-                            e.getHoldAdd().getReason());
-            case HOLD_RELEASE ->
-                    new Command.HoldRelease(
-                            uuid(e.getHoldRelease().getHold()),
-                            e.getHoldRelease().getWho(),
-                            e.getHoldRelease().getReason());
-            case GC_BEGIN ->
-                    new Command.GcBegin(
-                            uuid(e.getGcBegin().getRun()),
-                            endpoint(e.getGcBegin().getStorage()),
-                            Site.ofWord(e.getGcBegin().getSite()),
-                            GcRun.Work.ofWord(e.getGcBegin().getWork()),
-                            e.getGcBegin().getNode());
-            case GC_END ->
-                    new Command.GcEnd(
-                            uuid(e.getGcEnd().getRun()),
-                            e.getGcEnd().getOutcome(),
-                            e.getGcEnd().getReasonsList(),
-                            e.getGcEnd().getFrames(),
-                            e.getGcEnd().getBytes());
-            case ABANDON_SITE ->
-                    new Command.AbandonSite(
-                            Site.ofWord(e.getAbandonSite().getSite()),
-                            e.getAbandonSite().getWho(),
-                            e.getAbandonSite().getReason());
-            case SET_AUTO_FAILOVER ->
-                    new Command.SetAutoFailover(
-                            e.getSetAutoFailover().getOn(),
-                            requires(e.getSetAutoFailover().getRequires()),
-                            e.getSetAutoFailover().getWho(),
-                            e.getSetAutoFailover().getReason());
-            case SET_ACK_POLICY ->
-                    new Command.SetAckPolicy(
-                            AckPolicy.ofWord(e.getSetAckPolicy().getPolicy()),
-                            e.getSetAckPolicy().getWho(),
-                            e.getSetAckPolicy().getReason());
-            case COMMAND_NOT_SET ->
-                    throw new UnknownVersionException(
-                            "a log entry", "1 with a command added later", "1");
-        };
-    }
+    // ------------------------------------------------------------------ changes of epoch
 
     static io.holdfast.replication.proto.cluster.v1.EpochChange epochChange(Command.EpochChange c) {
         return io.holdfast.replication.proto.cluster.v1.EpochChange.newBuilder()
@@ -627,7 +277,7 @@ final class Codec {
                 "a resource of type " + word, "1", "the types of its own version");
     }
 
-    private static io.holdfast.replication.proto.cluster.v1.Job job(Job job) {
+    static io.holdfast.replication.proto.cluster.v1.Job job(Job job) {
         var b =
                 io.holdfast.replication.proto.cluster.v1.Job.newBuilder()
                         .setId(uuid(job.id()))
@@ -640,7 +290,7 @@ final class Codec {
         return b.build();
     }
 
-    private static Job job(io.holdfast.replication.proto.cluster.v1.Job p) {
+    static Job job(io.holdfast.replication.proto.cluster.v1.Job p) {
         return new Job(
                 uuid(p.getId()),
                 optionalUuid(p.getParent()),
@@ -678,7 +328,7 @@ final class Codec {
         return new Identifier(endpoint(p.getEndpoint()), p.getMethod(), params, p.getLocation());
     }
 
-    private static io.holdfast.replication.proto.cluster.v1.CatalogRecord row(CatalogRecord r) {
+    static io.holdfast.replication.proto.cluster.v1.CatalogRecord row(CatalogRecord r) {
         return io.holdfast.replication.proto.cluster.v1.CatalogRecord.newBuilder()
                 .setPiece(uuid(r.piece()))
                 .setClient(uuid(r.client()))
@@ -695,7 +345,7 @@ final class Codec {
                 .build();
     }
 
-    private static CatalogRecord row(io.holdfast.replication.proto.cluster.v1.CatalogRecord p) {
+    static CatalogRecord row(io.holdfast.replication.proto.cluster.v1.CatalogRecord p) {
         return new CatalogRecord(
                 uuid(p.getPiece()),
                 uuid(p.getClient()),
@@ -713,11 +363,11 @@ final class Codec {
 
     // ------------------------------------------------------------------ jobs
 
-    private static Optional<ChunkId> chunkId(ByteString bytes) {
+    static Optional<ChunkId> chunkId(ByteString bytes) {
         return bytes.isEmpty() ? Optional.empty() : Optional.of(ChunkId.of(bytes.toByteArray()));
     }
 
-    private static io.holdfast.replication.proto.cluster.v1.Totals totals(JobTotals t) {
+    static io.holdfast.replication.proto.cluster.v1.Totals totals(JobTotals t) {
         return io.holdfast.replication.proto.cluster.v1.Totals.newBuilder()
                 .setFiles(t.files())
                 .setFilesUnchanged(t.filesUnchanged())
@@ -729,7 +379,7 @@ final class Codec {
                 .build();
     }
 
-    private static JobTotals totals(io.holdfast.replication.proto.cluster.v1.Totals p) {
+    static JobTotals totals(io.holdfast.replication.proto.cluster.v1.Totals p) {
         return new JobTotals(
                 p.getFiles(),
                 p.getFilesUnchanged(),
@@ -740,8 +390,7 @@ final class Codec {
                 p.getWarnings());
     }
 
-    private static io.holdfast.replication.proto.cluster.v1.StorePosition position(
-            StorePosition s) {
+    static io.holdfast.replication.proto.cluster.v1.StorePosition position(StorePosition s) {
         return io.holdfast.replication.proto.cluster.v1.StorePosition.newBuilder()
                 .setIncarnation(uuid(s.incarnation()))
                 .setPack(s.position().pack())
@@ -749,8 +398,7 @@ final class Codec {
                 .build();
     }
 
-    private static StorePosition position(
-            io.holdfast.replication.proto.cluster.v1.StorePosition p) {
+    static StorePosition position(io.holdfast.replication.proto.cluster.v1.StorePosition p) {
         return new StorePosition(
                 uuid(p.getIncarnation()), new LogPosition(p.getPack(), p.getOffset()));
     }
@@ -822,7 +470,7 @@ final class Codec {
                 one.getReason());
     }
 
-    // ------------------------------------------------------------------ returns
+    // ------------------------------------------------------------------ forks and audit
 
     static Fork fork(io.holdfast.replication.proto.cluster.v1.Fork p) {
         PersistentMap<UUID, Optional<VersionedResource>> base = PersistentMap.empty();
@@ -837,117 +485,6 @@ final class Codec {
                                     : Optional.empty());
         }
         return new Fork(epoch(p.getEpoch()), base);
-    }
-
-    static io.holdfast.replication.proto.cluster.v1.ReturnReport report(ReturnReport r) {
-        var b =
-                io.holdfast.replication.proto.cluster.v1.ReturnReport.newBuilder()
-                        .setLineage(uuid(r.lineage()))
-                        .setEpoch(epoch(r.epoch()))
-                        .setForkIndex(r.forkIndex())
-                        .addAllMembers(r.members())
-                        .setLastTerm(r.lastTerm())
-                        .setLastIndex(r.lastIndex())
-                        .setTimeMicros(r.timeMicros());
-        for (DivergentResource item : r.resources()) {
-            var i = b.addResourcesBuilder().setId(uuid(item.id()));
-            item.base().ifPresent(v -> i.setBase(resource(v)));
-            item.theirs().ifPresent(v -> i.setTheirs(resource(v)));
-            for (DivergentResource.Change c : item.changes()) {
-                i.addChangesBuilder()
-                        .setIndex(c.index())
-                        .setTimeMicros(c.timeMicros())
-                        .setDeletes(c.deletes());
-            }
-        }
-        for (DivergentJob job : r.jobs()) {
-            var j =
-                    b.addJobsBuilder()
-                            .setJob(uuid(job.job()))
-                            .setKind(job.kind())
-                            .setClient(uuid(job.client()))
-                            .setState(job.state().name())
-                            .setOpenedMicros(job.openedMicros())
-                            .setEndedMicros(job.endedMicros())
-                            .setFate(job.fate().name())
-                            .setMessage(job.message());
-            job.theirs().ifPresent(h -> j.setTheirs(ByteString.copyFrom(h.bytes())));
-            job.ours().ifPresent(h -> j.setOurs(ByteString.copyFrom(h.bytes())));
-        }
-        r.notes().forEach(n -> b.addNotes(audit(n)));
-        r.signature()
-                .ifPresent(s ->
-                        b.getSignatureBuilder()
-                                .setWho(s.who())
-                                .setTimeMicros(s.timeMicros())
-                                .setReason(s.reason()));
-        return b.build();
-    }
-
-    static ReturnReport report(ByteString bytes) {
-        try {
-            return report(io.holdfast.replication.proto.cluster.v1.ReturnReport.parseFrom(bytes));
-        } catch (InvalidProtocolBufferException e) {
-            throw damaged("report of a return", e);
-        }
-    }
-
-    static ReturnReport report(io.holdfast.replication.proto.cluster.v1.ReturnReport p) {
-        return new ReturnReport(
-                uuid(p.getLineage()),
-                epoch(p.getEpoch()),
-                p.getForkIndex(),
-                new TreeSet<>(p.getMembersList()),
-                p.getLastTerm(),
-                p.getLastIndex(),
-                p.getResourcesList().stream().map(Codec::divergentResource).toList(),
-                p.getJobsList().stream().map(Codec::divergentJob).toList(),
-                p.getNotesList().stream().map(Codec::audit).toList(),
-                p.getTimeMicros(),
-                p.hasSignature()
-                        ? Optional.of(
-                                new ReturnReport.Signature(
-                                        p.getSignature().getWho(),
-                                        p.getSignature().getTimeMicros(),
-                                        p.getSignature().getReason()))
-                        : Optional.empty());
-    }
-
-    private static DivergentResource divergentResource(
-            io.holdfast.replication.proto.cluster.v1.DivergentResource p) {
-        return new DivergentResource(
-                uuid(p.getId()),
-                p.hasBase() ? Optional.of(resource(p.getBase())) : Optional.empty(),
-                p.hasTheirs() ? Optional.of(resource(p.getTheirs())) : Optional.empty(),
-                p.getChangesList().stream()
-                        .map(c ->
-                                new DivergentResource.Change(
-                                        c.getIndex(), c.getTimeMicros(), c.getDeletes()))
-                        .toList());
-    }
-
-    private static DivergentJob divergentJob(
-            io.holdfast.replication.proto.cluster.v1.DivergentJob p) {
-        return new DivergentJob(
-                uuid(p.getJob()),
-                p.getKind(),
-                uuid(p.getClient()),
-                JobState.ofWord(p.getState()),
-                p.getOpenedMicros(),
-                p.getEndedMicros(),
-                fate(p.getFate()),
-                chunkId(p.getTheirs()),
-                chunkId(p.getOurs()),
-                p.getMessage());
-    }
-
-    private static DivergentJob.Fate fate(String word) {
-        for (DivergentJob.Fate fate : DivergentJob.Fate.values()) {
-            if (fate.name().equals(word)) {
-                return fate;
-            }
-        }
-        throw new FormatException("fate of a job", word, 0, "RECOVERED, ABORTED, ...");
     }
 
     static io.holdfast.replication.proto.cluster.v1.AuditRecord audit(AuditRecord a) {

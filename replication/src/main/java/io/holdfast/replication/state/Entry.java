@@ -19,7 +19,7 @@ public record Entry(UUID operation, Epoch epoch, long timeMicros, Command comman
 
     /** The bytes, as in {@code cluster.proto}. */
     public ByteString toBytes() {
-        return Codec.entry(this).toByteString();
+        return EntryCodec.entry(this).toByteString();
     }
 
     /**
@@ -29,7 +29,7 @@ public record Entry(UUID operation, Epoch epoch, long timeMicros, Command comman
      * @throws io.holdfast.standard.FormatException when it is damaged
      */
     public static Entry parse(ByteString bytes) {
-        return Codec.entry(bytes);
+        return EntryCodec.entry(bytes);
     }
 
     /** The same entry with the leader's time. */

@@ -68,7 +68,7 @@ public record ReturnReport(
 
     /** The bytes, as in {@code cluster.proto}. */
     public ByteString toBytes() {
-        return Codec.report(this).toByteString();
+        return ReturnCodec.report(this).toByteString();
     }
 
     /**
@@ -77,7 +77,7 @@ public record ReturnReport(
      * @throws io.holdfast.standard.FormatException when they are damaged
      */
     public static ReturnReport parse(ByteString bytes) {
-        return Codec.report(bytes);
+        return ReturnCodec.report(bytes);
     }
 
     /** This report when another member's of the same lineage has come: the longer log is believed. */

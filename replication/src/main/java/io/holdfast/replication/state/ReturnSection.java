@@ -1,6 +1,6 @@
 package io.holdfast.replication.state;
 
-import static io.holdfast.replication.state.Codec.report;
+import static io.holdfast.replication.state.ReturnCodec.report;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.replication.proto.cluster.v1.State;
@@ -36,7 +36,7 @@ final class ReturnSection extends Section {
 
     @Override
     void read(State p) {
-        reports = p.getReportsList().stream().map(Codec::report).toList();
+        reports = p.getReportsList().stream().map(ReturnCodec::report).toList();
         for (var u : p.getUploadsList()) {
             uploads =
                     uploads.with(u.getMember(), new Upload(u.getMember(), Parts.of(u.getParts())));

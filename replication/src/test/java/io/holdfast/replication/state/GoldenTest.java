@@ -148,7 +148,7 @@ class GoldenTest {
     @Test
     void unknownVersionIsRefusedWithAMessage() throws IOException {
         ByteString entry =
-                Codec.entry(
+                EntryCodec.entry(
                                 new Entry(
                                         Samples.id(1),
                                         Samples.FIRST,
@@ -170,7 +170,7 @@ class GoldenTest {
         assertThatThrownBy(() -> ClusterState.parse(state))
                 .isInstanceOf(UnknownVersionException.class);
         ByteString unknownCommand =
-                Codec.entry(
+                EntryCodec.entry(
                                 new Entry(
                                         Samples.id(1),
                                         Samples.FIRST,
@@ -188,7 +188,7 @@ class GoldenTest {
     @Test
     void aChangeOfEpochOfAnUnknownKindIsRefused() {
         var entry =
-                Codec.entry(
+                EntryCodec.entry(
                         new Entry(
                                 Samples.id(1),
                                 Samples.FIRST,
