@@ -23,11 +23,6 @@ public record Member(String nodeId, UUID incarnation, Endpoint raft, boolean vot
         raft.requirePort();
     }
 
-    /** The same member as a listener. */
-    public Member asListener() {
-        return new Member(nodeId, incarnation, raft, false, 0);
-    }
-
     /** The same member as a voter of this priority. */
     public Member asVoter(int newPriority) {
         return new Member(nodeId, incarnation, raft, true, newPriority);

@@ -21,7 +21,7 @@ final class ShipBook {
     /** Problems that are listed; those beyond still hold the floor. */
     static final int MAX_LISTED = 1_000;
 
-    /** Committed pieces that are remembered. */
+    /** Committed pieces that are remembered, so that one offered again is not counted again. */
     static final int MAX_PIECES = 100_000;
 
     private record Mark(long sequence, LogPosition position) {}
@@ -122,10 +122,6 @@ final class ShipBook {
             pieces.remove(pieces.keySet().iterator().next());
         }
         return true;
-    }
-
-    synchronized boolean isCommitted(ChunkId piece) {
-        return pieces.containsKey(piece);
     }
 
     synchronized int problems() {

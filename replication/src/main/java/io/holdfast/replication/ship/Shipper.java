@@ -27,10 +27,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -74,7 +72,6 @@ public final class Shipper implements AutoCloseable {
     private final StorageClient client;
     private final ShipBook book = new ShipBook();
     private final CatchUpMeter meter = new CatchUpMeter();
-    private final List<Consumer<ChunkId>> pieceListeners = new CopyOnWriteArrayList<>();
     private volatile Supplier<List<ChunkId>> expected = List::of;
     private final Context.CancellableContext calls = Context.ROOT.withCancellation();
     private final Thread thread;
@@ -83,7 +80,6 @@ public final class Shipper implements AutoCloseable {
     private final Condition wake = lock.newCondition();
     private boolean closed;
     private boolean paused;
-    private boolean nudged;
     private long signals;
     private boolean connected;
     private String lastError = "";
@@ -158,27 +154,12 @@ public final class Shipper implements AutoCloseable {
         change(() -> paused = false);
     }
 
-    /** Says that the local log has grown: looked at now instead of at the next poll. */
-    public void nudge() {
-        change(() -> nudged = true);
-    }
-
-    /** Tells of every piece that is now whole at the peer, in the shipper's thread; do not block. */
-    public void onPieceCommitted(Consumer<ChunkId> listener) {
-        pieceListeners.add(listener);
-    }
-
     /**
      * Says which pieces the peer should have by now and is not known to have. Of these, it is given what it lacks, also
      * where the cursor says that it has everything. Asked for in the shipper's thread when nothing else is to do.
      */
     public void expect(Supplier<List<ChunkId>> pieces) {
         expected = pieces;
-    }
-
-    /** True when this shipper knows that the peer has this piece, whole; it remembers 100,000. */
-    public boolean isCommitted(ChunkId piece) {
-        return book.isCommitted(piece);
     }
 
     /**
@@ -549,14 +530,14 @@ public final class Shipper implements AutoCloseable {
         private void gather() {
             lock.lock();
             try {
-                restUnlessNudged(GATHER);
+                restUnlessStopped(GATHER);
             } finally {
                 lock.unlock();
             }
         }
 
-        private void restUnlessNudged(Duration atMost) {
-            if (!nudged && !closed && !paused) {
+        private void restUnlessStopped(Duration atMost) {
+            if (!closed && !paused) {
                 rest(atMost);
             }
         }
@@ -609,9 +590,8 @@ public final class Shipper implements AutoCloseable {
             lock.lock();
             try {
                 if (local.durableEnd().compareTo(next) <= 0) {
-                    restUnlessNudged(options.poll());
+                    restUnlessStopped(options.poll());
                 }
-                nudged = false;
             } finally {
                 lock.unlock();
             }
@@ -707,7 +687,7 @@ public final class Shipper implements AutoCloseable {
         private void piece(ChunkStore.Tailed frame, boolean missing) throws IOException {
             ChunkId id = frame.id();
             if (!missing) {
-                committed(id);
+                book.committed(id);
                 meter.had(frame.after(), frame.frameBytes());
                 return;
             }
@@ -730,7 +710,7 @@ public final class Shipper implements AutoCloseable {
                 if (result.committed()) {
                     book.moved(bytes.length);
                     meter.moved(frame.after(), frame.frameBytes());
-                    committed(id);
+                    book.committed(id);
                     return;
                 }
                 boolean progress = false;
@@ -754,12 +734,6 @@ public final class Shipper implements AutoCloseable {
                                             .subList(0, Math.min(100, result.missing().size()))));
                     return;
                 }
-            }
-        }
-
-        private void committed(ChunkId piece) {
-            if (book.committed(piece)) {
-                pieceListeners.forEach(listener -> listener.accept(piece));
             }
         }
     }

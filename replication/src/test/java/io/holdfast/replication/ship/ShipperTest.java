@@ -35,7 +35,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -167,6 +166,10 @@ class ShipperTest {
         }
     }
 
+    private static long committed(Shipper shipper) {
+        return shipper.status().piecesCommitted();
+    }
+
     private static void awaitCaughtUp(Shipper shipper) throws Exception {
         await(
                 "caught up: " + shipper.status(),
@@ -176,8 +179,6 @@ class ShipperTest {
     @Test
     void shipsWhileTheJobRunsAndCommitsThePiece() throws Exception {
         Shipper shipper = shipper(local);
-        List<ChunkId> told = new CopyOnWriteArrayList<>();
-        shipper.onPieceCommitted(told::add);
         shipper.start();
         TestFrames.Piece piece = TestFrames.piece(1, 40, 20_000);
         append(local, piece.chunks());
@@ -185,11 +186,9 @@ class ShipperTest {
         await("chunks before the piece is committed", () -> peer.holds(last));
 
         ChunkId header = commit(local, piece);
-        shipper.nudge();
-        await("the piece", () -> shipper.isCommitted(header));
+        await("the piece", () -> peer.holds(header) && committed(shipper) == 1);
         awaitCaughtUp(shipper);
         assertThat(peer.holds(header)).isTrue();
-        assertThat(told).containsExactly(header);
         ShipStatus status = shipper.status();
         assertThat(status.position()).isEqualTo(local.durableEnd());
         assertThat(status.lagBytes()).isZero();
@@ -216,7 +215,7 @@ class ShipperTest {
                         });
         shipper.start();
         ChunkId header = commit(local, TestFrames.piece(1, 4, 2_000));
-        await("the piece", () -> shipper.isCommitted(header));
+        await("the piece", () -> peer.holds(header) && committed(shipper) == 1);
     }
 
     @Test
@@ -242,7 +241,7 @@ class ShipperTest {
         TestFrames.Piece more = TestFrames.piece(9, 2, 1_000);
         ChunkId header = commit(local, more);
         Shipper again = shipper(local).start();
-        await("the new piece", () -> again.isCommitted(header));
+        await("the new piece", () -> peer.holds(header) && committed(again) == 1);
         assertThat(again.status().framesMoved()).isEqualTo(4);
         assertThat(again.status().piecesCommitted())
                 .isEqualTo(1); // older ones lie before the cursor
@@ -271,7 +270,6 @@ class ShipperTest {
         List<ChunkId> headers = new ArrayList<>();
         for (int i = 0; i < 12; i++) {
             headers.add(commit(local, TestFrames.piece(i, 10, 5_000)));
-            shipper.nudge();
             if (i % 4 == 2) {
                 int port = host.port();
                 host.abort();
@@ -318,7 +316,7 @@ class ShipperTest {
         assertThat(peer.holds(header)).isFalse();
 
         peer.onFull(null);
-        await("the piece", () -> shipper.isCommitted(header));
+        await("the piece", () -> peer.holds(header) && committed(shipper) == 1);
         awaitCaughtUp(shipper);
         assertThat(shipper.status().lastError()).isEmpty();
     }
@@ -347,7 +345,7 @@ class ShipperTest {
         local.damage(flipped, 4711);
         ChunkId goodHeader = commit(local, good);
         Shipper shipper = shipper(local).start();
-        await("the good piece", () -> shipper.isCommitted(goodHeader));
+        await("the good piece", () -> peer.holds(goodHeader) && committed(shipper) == 1);
         awaitCaughtUp(shipper);
         ShipStatus status = shipper.status();
         assertThat(status.damage())
@@ -367,10 +365,10 @@ class ShipperTest {
                 });
         assertThat(peer.holds(flipped)).isFalse();
         assertThat(peer.holds(badHeader)).isFalse();
-        assertThat(shipper.isCommitted(badHeader)).isFalse();
+        assertThat(shipper.status().piecesCommitted()).isEqualTo(1);
 
         append(local, List.of(bad.chunks().get(3)));
-        await("the healed piece", () -> shipper.isCommitted(badHeader));
+        await("the healed piece", () -> peer.holds(badHeader) && committed(shipper) == 2);
         await(
                 "no problems: " + shipper.status(),
                 () ->
@@ -389,7 +387,7 @@ class ShipperTest {
         first.close();
         append(local, List.of(bad.chunks().get(0)));
         Shipper second = shipper(local).start();
-        await("the healed piece", () -> second.isCommitted(header));
+        await("the healed piece", () -> peer.holds(header) && committed(second) == 1);
     }
 
     @Test
@@ -407,7 +405,7 @@ class ShipperTest {
             assertThat(e).hasMessageContaining(lost.toString());
         }
         ChunkId header = commit(local, TestFrames.piece(2, first.chunks()));
-        await("the second piece", () -> shipper.isCommitted(header));
+        await("the second piece", () -> peer.holds(header) && committed(shipper) == 2);
         assertThat(peer.read(lost)).isEqualTo(first.chunks().get(2));
     }
 
@@ -420,7 +418,7 @@ class ShipperTest {
         assertThat(shipper.status().lastError()).contains("1.local").contains("2.dr");
         assertThat(peer.holds(header)).isFalse();
         epoch.set(TWO);
-        await("the piece", () -> shipper.isCommitted(header));
+        await("the piece", () -> peer.holds(header) && committed(shipper) == 1);
         awaitCaughtUp(shipper);
     }
 
@@ -432,7 +430,7 @@ class ShipperTest {
         Shipper shipper = shipper(local);
         shipper.expect(() -> List.of(header));
         shipper.start();
-        await("taken", () -> shipper.isCommitted(header));
+        await("taken", () -> committed(shipper) == 1);
         awaitCaughtUp(shipper);
         answersInItsPlace(peer);
         await("the piece", () -> peer.holds(header));
@@ -479,13 +477,12 @@ class ShipperTest {
         shipper.pause();
         await("paused", () -> shipper.status().state() == ShipStatus.State.PAUSED);
         ChunkId header = commit(local, TestFrames.piece(1, 3, 1_000));
-        shipper.nudge();
         Thread.sleep(100);
         assertThat(shipper.status().framesMoved()).isZero();
         assertThat(shipper.status().lagFrames()).isEqualTo(5);
         assertThat(shipper.status().lagBytes()).isEqualTo(local.usage().frameBytes());
         shipper.resume();
-        await("the piece", () -> shipper.isCommitted(header));
+        await("the piece", () -> peer.holds(header) && committed(shipper) == 1);
     }
 
     @Test
@@ -500,7 +497,7 @@ class ShipperTest {
         host = serve(to, port);
         Shipper shipper = shipper(from).start();
         ChunkId header = commit(from, TestFrames.piece(1, 60, 50_000));
-        await("the piece", () -> shipper.isCommitted(header));
+        await("the piece", () -> to.holds(header) && committed(shipper) == 1);
         awaitCaughtUp(shipper);
         assertThat(DeltaPlan.of(from.inventory(), to.inventory()).bytes()).isZero();
         assertThat(shipper.status().bytesMoved()).isEqualTo(from.usage().frameBytes());
@@ -521,7 +518,7 @@ class ShipperTest {
         host = serve(to, port);
         Shipper shipper = shipper(local).start();
         ChunkId header = commit(local, TestFrames.piece(1, 3, 1_000));
-        await("the piece", () -> shipper.isCommitted(header));
+        await("the piece", () -> to.holds(header) && committed(shipper) == 1);
         awaitCaughtUp(shipper);
         long moved = shipper.status().framesMoved();
         Set<UUID> before = to.collected().state().sessions();
