@@ -4,13 +4,10 @@ import io.holdfast.chaos.cluster.ClusterProcesses;
 import io.holdfast.chaos.cluster.Commands;
 import io.holdfast.chaos.cluster.Commands.CommandFailed;
 import io.holdfast.chaos.cluster.Launch;
-import io.holdfast.chaos.compare.TreeComparer;
 import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.chaos.workload.TreeChanges;
-import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.JobView;
-import io.holdfast.node.api.LossLedgerView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.ReconcileView;
@@ -21,14 +18,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -55,11 +49,7 @@ import org.jspecify.annotations.Nullable;
 final class Drill {
     private static final double START_SECONDS = 240;
     private static final double PROTECT_SECONDS = 180;
-    private static final double JOB_SECONDS = 600;
     private static final double RETURN_SECONDS = 180;
-
-    /** With a witness: from the kill to the first write that is accepted. */
-    private static final double AUTOMATIC_SECONDS = 45;
 
     private static final long FIRST_UNFINISHED_BYTES = 384L << 20;
     private static final int UNFINISHED_ATTEMPTS = 3;
@@ -73,10 +63,10 @@ final class Drill {
     private final Commands holdfast;
     private final Screen screen;
     private final Report report;
-    private final TreeComparer comparer;
+    private final Waits waits;
+    private final DrillJobs jobs;
 
     // What is known from one step to the next.
-    private final Map<UUID, UUID> jobs = new HashMap<>();
     private final List<UUID> protectedPieces = new ArrayList<>();
     private @Nullable UUID firstFull;
     private @Nullable TreeDigest firstFullDigest;
@@ -90,7 +80,6 @@ final class Drill {
     private @Nullable TreeDigest drDigest;
     private @Nullable UUID restoreAtDr;
     private long killedNanos;
-    private long commandNanos;
 
     Drill(
             Path source,
@@ -110,11 +99,8 @@ final class Drill {
         this.holdfast = holdfast;
         this.screen = screen;
         this.report = report;
-        Path mine = workspace.root();
-        this.comparer =
-                new TreeComparer(
-                        ((Number) Files.getAttribute(mine, "unix:uid")).longValue(),
-                        ((Number) Files.getAttribute(mine, "unix:gid")).longValue());
+        this.waits = new Waits(processes, holdfast);
+        this.jobs = new DrillJobs(workspace, holdfast, waits, screen, report);
     }
 
     /** All steps up to the table. */
@@ -166,7 +152,7 @@ final class Drill {
         for (String node : allServers()) {
             screen.command(launch.server(node));
         }
-        awaitStatus(
+        waits.awaitStatus(
                 "an ACTIVE local site with all its servers",
                 allServers(),
                 START_SECONDS,
@@ -185,7 +171,7 @@ final class Drill {
             screen.command(launch.agent(agent));
         }
         StatusView status =
-                awaitStatus(
+                waits.awaitStatus(
                         "replication in SYNC with DR",
                         everything(),
                         START_SECONDS,
@@ -251,98 +237,26 @@ final class Drill {
 
     private void backUp() throws DrillFailed, CommandFailed, IOException {
         screen.step(2, "Back up: full, then what has changed");
-        firstFullDigest = digest("photograph the critical client's files", critical());
-        JobView full = backup("full backup of " + Topology.CRITICAL, Topology.CRITICAL, true);
-        firstFull = piece(full);
-        backup("full backup of " + Topology.OTHER, Topology.OTHER, true);
+        firstFullDigest = jobs.digest("photograph the critical client's files", critical());
+        JobView full = jobs.backup("full backup of " + Topology.CRITICAL, Topology.CRITICAL, true);
+        firstFull = DrillJobs.piece(full);
+        jobs.backup("full backup of " + Topology.OTHER, Topology.OTHER, true);
 
         screen.phase("a day's work on the critical client");
         List<TreeChanges.Change> changes = new TreeChanges(critical(), "day-1", 101).apply(100);
         screen.fact(TreeChanges.summary(changes));
-        newestProtectedDigest = digest("photograph its files again", critical());
+        newestProtectedDigest = jobs.digest("photograph its files again", critical());
         JobView incremental =
-                backup("incremental backup of " + Topology.CRITICAL, Topology.CRITICAL, false);
-        newestProtected = piece(incremental);
-        otherDigest = digest("photograph the other client's files", other());
+                jobs.backup("incremental backup of " + Topology.CRITICAL, Topology.CRITICAL, false);
+        newestProtected = DrillJobs.piece(incremental);
+        otherDigest = jobs.digest("photograph the other client's files", other());
         JobView unchanged =
-                backup(
+                jobs.backup(
                         "incremental backup of " + Topology.OTHER + ", nothing changed",
                         Topology.OTHER,
                         false);
-        otherProtected = piece(unchanged);
+        otherProtected = DrillJobs.piece(unchanged);
         screen.end();
-    }
-
-    private JobView backup(String phase, String client, boolean full)
-            throws DrillFailed, CommandFailed {
-        screen.phase(phase);
-        return told(phase.replace(" backup of", ""), holdfast.backup(client, full));
-    }
-
-    /** Notes a backup that has ended, and says what it moved. */
-    private JobView told(String what, JobView job) throws DrillFailed {
-        if (!job.state().succeeded()) {
-            throw new DrillFailed(
-                    "backup of "
-                            + job.clientName()
-                            + " ended as "
-                            + job.state()
-                            + ": "
-                            + job.message());
-        }
-        JobView.Progress p = job.progress();
-        Report.Backup backup =
-                new Report.Backup(
-                        what,
-                        piece(job),
-                        p.files(),
-                        p.filesUnchanged(),
-                        p.sourceBytes(),
-                        p.bytesRead(),
-                        p.bytesNew(),
-                        p.bytesStored(),
-                        p.seconds(),
-                        job.protectedSeconds());
-        report.backup(backup);
-        jobs.put(backup.piece(), job.id());
-        screen.fact(
-                Units.plural(p.files(), "file")
-                        + ", "
-                        + Units.bytes(p.sourceBytes())
-                        + "; read "
-                        + Units.bytes(p.bytesRead())
-                        + ", new "
-                        + Units.bytes(p.bytesNew())
-                        + ", stored "
-                        + Units.bytes(p.bytesStored())
-                        + (p.bytesStored() == 0
-                                ? ", all of it known"
-                                : String.format(Locale.ROOT, ", dedup %.1f:1", backup.ratio()))
-                        + ", "
-                        + Units.rate(p.sourceBytes(), p.seconds()));
-        if (job.warnings() > 0) {
-            screen.fact(
-                    Units.plural(job.warnings(), "warning")
-                            + job.log().stream()
-                                    .filter(l -> l.level().equals("WARNING"))
-                                    .findFirst()
-                                    .map(l -> ", first: " + l.path() + ": " + l.message())
-                                    .orElse(""));
-        }
-        return job;
-    }
-
-    private static UUID piece(JobView job) throws DrillFailed {
-        UUID piece = job.piece();
-        if (piece == null) {
-            throw new DrillFailed("job " + job.id() + " has no data piece");
-        }
-        return piece;
-    }
-
-    private TreeDigest digest(String phase, Path tree) throws IOException {
-        screen.phase(phase);
-        return TreeDigest.of(tree);
     }
 
     // ------------------------------------------------------------------ 3
@@ -351,7 +265,7 @@ final class Drill {
         screen.step(3, "Wait until every data piece is at DR");
         screen.phase("chunks, manifests, catalog rows, keys");
         List<PieceView> pieces =
-                await(
+                waits.await(
                         "every data piece DR_PROTECTED",
                         PROTECT_SECONDS,
                         holdfast::pieces,
@@ -369,7 +283,7 @@ final class Drill {
                                         + list.size());
         pieces.forEach(p -> protectedPieces.add(p.piece()));
         for (Report.Backup backup : report.backups()) {
-            JobView job = holdfast.job(Objects.requireNonNull(jobs.get(backup.piece())));
+            JobView job = jobs.jobOf(backup.piece());
             Double after = job.protectedSeconds();
             if (after != null) {
                 report.protectedAfter(backup.piece(), after);
@@ -390,26 +304,26 @@ final class Drill {
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         screen.step(4, "Lose the local site, at a bad moment");
         screen.phase("DR stands still (SIGSTOP)");
-        List<String> dr = drProcesses();
+        List<String> dr = topology.drProcesses();
         screen.command("kill -STOP " + pids(dr));
         processes.pause(dr);
         screen.phase("another day's work on the critical client");
         screen.fact(TreeChanges.summary(new TreeChanges(critical(), "day-2", 102).apply(150)));
-        unprotectedDigest = digest("photograph its files", critical());
+        unprotectedDigest = jobs.digest("photograph its files", critical());
         // No change that DR lacks can be older than the first command that it cannot hear of.
         long oldestChangeNanos = System.nanoTime();
         JobView alone =
-                backup(
+                jobs.backup(
                         "incremental backup of " + Topology.CRITICAL + ", DR out of reach",
                         Topology.CRITICAL,
                         false);
-        unprotected = piece(alone);
+        unprotected = DrillJobs.piece(alone);
         if (alone.protection() != Protection.UNPROTECTED) {
             throw new DrillFailed(
                     "the backup without DR is shown " + alone.protection() + ", not UNPROTECTED");
         }
         StatusView status =
-                awaitStatus(
+                waits.awaitStatus(
                         "RPO at risk",
                         topology.local(),
                         30,
@@ -426,7 +340,7 @@ final class Drill {
         killedNanos = System.nanoTime();
         processes.kill(local);
         // Nor is one younger than the last process. By our own clock, and rather too much.
-        report.rpo(sinceNanos(oldestChangeNanos));
+        report.rpo(Waits.sinceNanos(oldestChangeNanos));
         screen.fact(
                 "the unfinished job had "
                         + Units.plural(unfinished.progress().chunksDurable(), "durable chunk")
@@ -440,12 +354,6 @@ final class Drill {
         screen.command("kill -CONT " + pids(dr));
         processes.resume(dr);
         screen.end();
-    }
-
-    private List<String> drProcesses() {
-        List<String> all = new ArrayList<>(topology.dr());
-        all.add(Topology.agent(Topology.CRITICAL_DR_AGENT));
-        return all;
     }
 
     private String pids(List<String> names) {
@@ -463,12 +371,12 @@ final class Drill {
             Path big = critical().resolve("day-2-video-" + attempt + ".bin");
             TreeChanges.writeRandom(big, bytes, 200 + attempt);
             JobView job = holdfast.startBackup(Topology.CRITICAL);
-            double until = seconds() + 60;
-            while (job.state() == JobView.State.OPEN && seconds() < until) {
+            double until = Waits.seconds() + 60;
+            while (job.state() == JobView.State.OPEN && Waits.seconds() < until) {
                 if (job.progress().chunksDurable() > 0) {
                     return job;
                 }
-                pause();
+                Waits.pause();
                 job = holdfast.job(job.id());
             }
             screen.fact("it was faster than the eye (" + job.state() + "); once more with more");
@@ -487,139 +395,9 @@ final class Drill {
                         : "Fail over at DR, by one command and without a passphrase");
         Path state = Files.createDirectories(system(Topology.CRITICAL).resolve("dr-state"));
         Files.writeString(state.resolve("orders.log"), "orders taken at DR\n");
-        if (topology.isAutomatic()) {
-            awaitTakeover(state);
-        } else {
-            commandFailover();
-        }
-
-        screen.phase("first byte of a restore");
-        JobView restore =
-                holdfast.startRestore(
-                        Objects.requireNonNull(newestProtected), Topology.CRITICAL, critical());
-        restoreAtDr = restore.id();
-        while (!FirstByte.below(critical())) {
-            mustLive(drProcesses());
-            JobView now = holdfast.job(restore.id());
-            if (now.state() != JobView.State.OPEN && !now.state().succeeded()) {
-                throw new DrillFailed("the restore ended as " + now.state() + ": " + now.message());
-            }
-            if (sinceNanos(commandNanos) > JOB_SECONDS) {
-                throw new DrillFailed("no byte was restored within " + Units.seconds(JOB_SECONDS));
-            }
-            Thread.sleep(10);
-        }
-        rto("firstRestoreByte", "first byte restored");
-
-        screen.phase("first critical backup");
-        JobView backup =
-                holdfast.startBackup(Topology.CRITICAL, "--source", state.toString(), "--full");
-        rto("firstCriticalBackup", "first critical backup started at DR");
-        screen.fact("job " + backup.id() + " is " + backup.state());
+        Takeover takeover = new Takeover(topology, holdfast, waits, screen, report, killedNanos);
+        restoreAtDr = takeover.run(Objects.requireNonNull(newestProtected), critical(), state);
         screen.end();
-    }
-
-    private void commandFailover() throws CommandFailed {
-        screen.phase("failover");
-        commandNanos = System.nanoTime();
-        FailoverView failover = holdfast.failover();
-        rto("writable", "DR is active and writable, epoch " + failover.epoch());
-        failover.steps()
-                .forEach(s ->
-                        screen.fact(
-                                String.format(
-                                        Locale.ROOT,
-                                        "%-28s %7s  %s",
-                                        s.name(),
-                                        Units.seconds(s.millis() / 1000.0),
-                                        s.detail())));
-        failover.rewritten().forEach(report::rewritten);
-        showLedger(failover.lossLedger());
-    }
-
-    /** Writes until a write is accepted. The lost site's own answer would be one too: it is dead. */
-    private void awaitTakeover(Path state) throws DrillFailed, CommandFailed, InterruptedException {
-        screen.phase("wait for the witness and DR");
-        report.automatic();
-        commandNanos = killedNanos;
-        String last = "no answer";
-        while (true) {
-            mustLive(drProcesses());
-            mustLive(topology.witness());
-            try {
-                StatusView seen = holdfast.status();
-                last = seen.node() + " is " + seen.role() + ", epoch " + seen.epoch();
-                if (seen.role().equals("ACTIVE") && seen.activeSite().equals("dr")) {
-                    JobView first =
-                            holdfast.startBackup(
-                                    Topology.CRITICAL, "--source", state.toString(), "--full");
-                    rto("writable", "the first write is accepted at DR: job " + first.id());
-                    break;
-                }
-            } catch (CommandFailed notYet) {
-                last = String.valueOf(notYet.getMessage());
-            }
-            if (sinceNanos(killedNanos) > 2 * AUTOMATIC_SECONDS) {
-                throw new DrillFailed("DR did not take over by itself; last seen: " + last);
-            }
-            pause();
-        }
-        StatusView status = holdfast.status();
-        screen.fact(
-                "epoch "
-                        + status.epoch()
-                        + ", active site "
-                        + status.activeSite()
-                        + ", leader "
-                        + status.leader());
-        if (!status.activeSite().equals("dr")) {
-            throw new DrillFailed("site " + status.activeSite() + " is active, not dr");
-        }
-        showLedger(holdfast.lossLedger());
-        if (report.secondsFromKill("writable") > AUTOMATIC_SECONDS) {
-            throw new DrillFailed(
-                    "the first write was accepted "
-                            + Units.seconds(report.secondsFromKill("writable"))
-                            + " after the kill; the limit is "
-                            + Units.seconds(AUTOMATIC_SECONDS));
-        }
-    }
-
-    private void rto(String what, String event) {
-        double sinceKill = sinceNanos(killedNanos);
-        double sinceCommand = sinceNanos(commandNanos);
-        report.rto(what, sinceKill, sinceCommand);
-        report.event(sinceKill, event);
-        screen.fact(
-                event
-                        + ": "
-                        + Units.seconds(sinceCommand)
-                        + (topology.isAutomatic()
-                                ? " after the kill"
-                                : " after the command, "
-                                        + Units.seconds(sinceKill)
-                                        + " after the kill"));
-    }
-
-    private void showLedger(LossLedgerView ledger) {
-        report.ledger(ledger);
-        screen.fact(
-                "loss ledger: "
-                        + (ledger.complete() || ledger.unknownSince() == null
-                                ? "complete"
-                                : "unknown since the last contact at "
-                                        + ledger.unknownSince().iso()));
-        for (LossLedgerView.Entry entry : ledger.entries()) {
-            screen.fact(
-                    "  "
-                            + entry.clientName()
-                            + " job "
-                            + entry.job()
-                            + ": "
-                            + entry.state()
-                            + (entry.resolution() == null ? "" : ", " + entry.resolution())
-                            + (entry.note().isBlank() ? "" : " (" + entry.note() + ")"));
-        }
     }
 
     // ------------------------------------------------------------------ 6
@@ -636,8 +414,8 @@ final class Drill {
         }
         screen.fact(Units.plural(known.size(), "data piece") + " in the combined catalog");
         screen.phase("restore the newest protected piece");
-        awaitJob(Objects.requireNonNull(restoreAtDr));
-        if (compare(
+        jobs.awaitJob(Objects.requireNonNull(restoreAtDr));
+        if (jobs.compare(
                 "newest protected, at DR",
                 Objects.requireNonNull(newestProtectedDigest),
                 critical())) {
@@ -645,67 +423,16 @@ final class Drill {
             workspace.discard(workspace.hidden("local-" + Topology.OTHER));
         }
         Path older = system(Topology.CRITICAL).resolve("as-of-first-full");
-        restore(
+        jobs.restore(
                 "restore the first full backup beside it",
                 Objects.requireNonNull(firstFull),
                 Topology.CRITICAL,
                 older);
-        if (compare("first full backup, at DR", Objects.requireNonNull(firstFullDigest), older)) {
+        if (jobs.compare(
+                "first full backup, at DR", Objects.requireNonNull(firstFullDigest), older)) {
             workspace.discard(older);
         }
-        report.event(sinceNanos(killedNanos), "restored at DR and compared");
-    }
-
-    private void restore(String phase, UUID piece, String client, Path target)
-            throws DrillFailed, CommandFailed, InterruptedException {
-        screen.phase(phase);
-        awaitJob(holdfast.startRestore(piece, client, target).id());
-    }
-
-    private JobView awaitJob(UUID id) throws DrillFailed, CommandFailed, InterruptedException {
-        JobView job =
-                await(
-                        "the end of job " + id,
-                        JOB_SECONDS,
-                        () -> holdfast.job(id),
-                        j -> j.state() != JobView.State.OPEN,
-                        j -> j.progress().phase() + " " + Units.bytes(j.progress().bytesRead()));
-        if (!job.state().succeeded()) {
-            throw new DrillFailed(
-                    job.kind() + " " + id + " ended as " + job.state() + ": " + job.message());
-        }
-        screen.fact(
-                job.kind()
-                        + ": "
-                        + Units.plural(job.progress().files(), "file")
-                        + ", "
-                        + Units.bytes(job.progress().bytesRead())
-                        + " in "
-                        + Units.seconds(job.progress().seconds())
-                        + (job.warnings() == 0
-                                ? ""
-                                : ", " + Units.plural(job.warnings(), "warning")));
-        return job;
-    }
-
-    /** Whether it is the same; then the restored copy has served, else somebody will look at it. */
-    private boolean compare(String what, TreeDigest expected, Path actual)
-            throws DrillFailed, IOException {
-        screen.phase("compare: " + what);
-        TreeComparer.Report found = comparer.compare(expected, TreeDigest.of(actual));
-        report.compared(what, found);
-        screen.fact(
-                Units.plural(found.paths(), "path")
-                        + ", "
-                        + Units.bytes(found.bytes())
-                        + ": "
-                        + (found.same()
-                                ? "the same in every byte and attribute"
-                                : Units.plural(found.differences().size(), "MISMATCH")));
-        found.differences().stream().limit(5).forEach(d -> screen.fact("  " + d));
-        found.notCompared().forEach(n -> screen.fact("  not compared: " + n));
-        screen.end();
-        return found.same();
+        report.event(Waits.sinceNanos(killedNanos), "restored at DR and compared");
     }
 
     // ------------------------------------------------------------------ 7
@@ -714,14 +441,15 @@ final class Drill {
         screen.step(7, "Go on at DR");
         screen.phase("a day's work on the DR system");
         screen.fact(TreeChanges.summary(new TreeChanges(critical(), "day-3", 103).apply(120)));
-        drDigest = digest("photograph its files", critical());
-        JobView job = backup("backup of " + Topology.CRITICAL + " at DR", Topology.CRITICAL, false);
-        drPiece = piece(job);
+        drDigest = jobs.digest("photograph its files", critical());
+        JobView job =
+                jobs.backup("backup of " + Topology.CRITICAL + " at DR", Topology.CRITICAL, false);
+        drPiece = DrillJobs.piece(job);
         for (JobView.Pair pair : job.identifiers()) {
             showRewritten(pair.input());
             showRewritten(pair.output());
         }
-        report.event(sinceNanos(killedNanos), "the DR system's new files backed up at DR");
+        report.event(Waits.sinceNanos(killedNanos), "the DR system's new files backed up at DR");
         screen.phase("the client without a DR address");
         StatusView status = holdfast.status();
         StatusView.ClientState other =
@@ -773,10 +501,10 @@ final class Drill {
         for (String agent : List.of(Topology.CRITICAL_AGENT, Topology.OTHER_AGENT)) {
             screen.command(launch.agent(agent));
         }
-        double returned = sinceNanos(killedNanos);
+        double returned = Waits.sinceNanos(killedNanos);
         report.event(returned, "local site started again");
         Set<String> roles = new LinkedHashSet<>();
-        awaitStatus(
+        waits.awaitStatus(
                 "local fenced by DR's epoch",
                 everything(),
                 RETURN_SECONDS,
@@ -801,7 +529,7 @@ final class Drill {
 
         screen.phase("merge and catch up");
         ReconcileView reconciled =
-                await(
+                waits.await(
                         "the returned site to be reconciled",
                         RETURN_SECONDS,
                         holdfast::reconcile,
@@ -858,15 +586,15 @@ final class Drill {
                             + " bytes of DR's frames");
         }
         screen.fact("compared again: local lacks nothing that DR has");
-        showLedger(holdfast.lossLedger());
-        report.event(sinceNanos(killedNanos), "unprotected piece merged, local caught up");
+        Takeover.showLedger(holdfast.lossLedger(), screen, report);
+        report.event(Waits.sinceNanos(killedNanos), "unprotected piece merged, local caught up");
         Path merged = system(Topology.CRITICAL).resolve("merged");
-        restore(
+        jobs.restore(
                 "restore the merged piece",
                 Objects.requireNonNull(unprotected),
                 Topology.CRITICAL,
                 merged);
-        if (compare(
+        if (jobs.compare(
                 "merged piece, never seen by DR before",
                 Objects.requireNonNull(unprotectedDigest),
                 merged)) {
@@ -874,7 +602,7 @@ final class Drill {
         }
 
         screen.phase("planned switchover home");
-        awaitStatus(
+        waits.awaitStatus(
                 "replication in SYNC with local",
                 allServers(),
                 RETURN_SECONDS,
@@ -884,7 +612,7 @@ final class Drill {
         }
         SwitchoverView switchover = holdfast.switchover("local");
         StatusView home =
-                awaitStatus(
+                waits.awaitStatus(
                         "local ACTIVE",
                         allServers(),
                         RETURN_SECONDS,
@@ -897,7 +625,7 @@ final class Drill {
                         + "; resumed: "
                         + String.join(", ", switchover.resumed())
                         + suspended(switchover.suspended()));
-        report.event(sinceNanos(killedNanos), "home: local active in epoch " + home.epoch());
+        report.event(Waits.sinceNanos(killedNanos), "home: local active in epoch " + home.epoch());
         screen.end();
     }
 
@@ -914,110 +642,20 @@ final class Drill {
         workspace.hide(workspace.resolve("systems"), "dr-systems");
         Files.createDirectories(system(Topology.CRITICAL));
         Files.createDirectories(system(Topology.OTHER));
-        restore(
+        jobs.restore(
                 "restore at local what was backed up at DR",
                 Objects.requireNonNull(drPiece),
                 Topology.CRITICAL,
                 critical());
-        compare("backed up at DR, at local", Objects.requireNonNull(drDigest), critical());
-        restore(
+        jobs.compare("backed up at DR, at local", Objects.requireNonNull(drDigest), critical());
+        jobs.restore(
                 "restore the other client at local",
                 Objects.requireNonNull(otherProtected),
                 Topology.OTHER,
                 other());
-        compare("the other client, at local", Objects.requireNonNull(otherDigest), other());
-        report.event(sinceNanos(killedNanos), "restored at local and compared");
-        backup("backup of " + Topology.OTHER + " as on any day", Topology.OTHER, false);
+        jobs.compare("the other client, at local", Objects.requireNonNull(otherDigest), other());
+        report.event(Waits.sinceNanos(killedNanos), "restored at local and compared");
+        jobs.backup("backup of " + Topology.OTHER + " as on any day", Topology.OTHER, false);
         screen.end();
-    }
-
-    // ------------------------------------------------------------------ waiting
-
-    private interface Asked<T> {
-        T get() throws CommandFailed;
-    }
-
-    private interface Wished<T> {
-        boolean test(T value) throws DrillFailed;
-    }
-
-    private interface Shown<T> {
-        String of(T value);
-    }
-
-    private void mustLive(List<String> names) throws DrillFailed {
-        Optional<String> ended = processes.ended(names);
-        if (ended.isPresent()) {
-            throw new DrillFailed(ended.get());
-        }
-    }
-
-    private StatusView awaitStatus(
-            String what, List<String> mustLive, double seconds, Wished<StatusView> wish)
-            throws DrillFailed, InterruptedException {
-        double until = seconds() + seconds;
-        String last = "no answer";
-        while (true) {
-            mustLive(mustLive);
-            try {
-                StatusView status = holdfast.status();
-                if (wish.test(status)) {
-                    return status;
-                }
-                last =
-                        status.node()
-                                + " is "
-                                + status.role()
-                                + ", epoch "
-                                + status.epoch()
-                                + ", replication "
-                                + status.replication();
-            } catch (CommandFailed notYet) {
-                last = notYet.getMessage();
-            }
-            if (seconds() > until) {
-                throw new DrillFailed(
-                        "waited "
-                                + Units.seconds(seconds)
-                                + " for "
-                                + what
-                                + "; last seen: "
-                                + last);
-            }
-            pause();
-        }
-    }
-
-    private <T> T await(String what, double seconds, Asked<T> asked, Wished<T> wish, Shown<T> shown)
-            throws DrillFailed, CommandFailed, InterruptedException {
-        double until = seconds() + seconds;
-        while (true) {
-            T now = asked.get();
-            if (wish.test(now)) {
-                return now;
-            }
-            if (seconds() > until) {
-                throw new DrillFailed(
-                        "waited "
-                                + Units.seconds(seconds)
-                                + " for "
-                                + what
-                                + "; last seen: "
-                                + shown.of(now));
-            }
-            pause();
-        }
-    }
-
-    private static void pause() throws InterruptedException {
-        Thread.sleep(50);
-    }
-
-    private static double seconds() {
-        return System.nanoTime() / 1e9;
-    }
-
-    private static double sinceNanos(long nanos) {
-        return (System.nanoTime() - nanos) / 1e9;
     }
 }

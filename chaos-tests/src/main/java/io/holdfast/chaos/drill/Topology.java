@@ -129,4 +129,11 @@ record Topology(String profile, List<String> local, List<String> dr, List<String
     static String agent(String folder) {
         return "agent-" + folder;
     }
+
+    /** The processes of the DR site: its servers, and the agent of the critical client's DR system. */
+    List<String> drProcesses() {
+        List<String> all = new ArrayList<>(dr());
+        all.add(agent(CRITICAL_DR_AGENT));
+        return all;
+    }
 }
