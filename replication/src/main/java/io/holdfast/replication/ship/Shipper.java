@@ -3,7 +3,6 @@ package io.holdfast.replication.ship;
 import io.grpc.Channel;
 import io.grpc.Context;
 import io.holdfast.agent.proto.v1.ErrorDetail;
-import io.holdfast.agent.storage.CommitResult;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.agent.wire.RemoteException;
@@ -13,7 +12,6 @@ import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Mender;
-import io.holdfast.chunk.StoreException;
 import io.holdfast.standard.Epoch;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,10 +20,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -54,7 +50,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Shipper implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Shipper.class);
-    private static final int COMMIT_ROUNDS = 1_000;
     private static final Duration SAVE_EVERY = Duration.ofSeconds(1);
 
     /** How long a growing log is let grow before its end is offered, unless it has grown by so much. */
@@ -479,12 +474,11 @@ public final class Shipper implements AutoCloseable {
         savedAt = System.nanoTime();
     }
 
-    /** The state of one connection. */
-    private final class Run {
+    /** One connection: decides when its {@link FrameSender} sends, rests and tries again. */
+    private final class Run implements FrameSender.Connection {
         private final StorageSession session;
         private final StorageClient.PutStream put;
-        private LogPosition next = book.floor();
-        private long sent;
+        private final FrameSender sender;
         private long heardAt = System.nanoTime();
         private final long openedAt = heardAt;
         private long expectedAt = heardAt;
@@ -492,18 +486,29 @@ public final class Shipper implements AutoCloseable {
         Run(StorageSession session, StorageClient.PutStream put) {
             this.session = session;
             this.put = put;
+            this.sender = new FrameSender(local, peerName, client, book, meter, this);
+        }
+
+        @Override
+        public StorageSession session() {
+            return session;
+        }
+
+        @Override
+        public StorageClient.PutStream put() {
+            return put;
         }
 
         void loop() throws IOException {
             long before = 0;
             boolean waited = false;
             while (goOn() && System.nanoTime() - openedAt < options.sessionAge().toNanos()) {
-                List<ChunkStore.Tailed> batch = local.tail(next, options.batchFrames());
+                List<ChunkStore.Tailed> batch = local.tail(sender.next(), options.batchFrames());
                 if (batch.isEmpty()) {
                     idle();
                 } else if (waited || isWorthARound(batch)) {
                     waited = false;
-                    ship(batch);
+                    sender.ship(batch);
                 } else {
                     waited = true;
                     gather();
@@ -542,7 +547,8 @@ public final class Shipper implements AutoCloseable {
             }
         }
 
-        private boolean goOn() {
+        @Override
+        public boolean goOn() {
             lock.lock();
             try {
                 return !closed && !paused;
@@ -553,8 +559,8 @@ public final class Shipper implements AutoCloseable {
 
         /** All has been sent: wait for acknowledgements, growth, or the time to look after things. */
         private void idle() throws IOException {
-            put.awaitDurable(sent);
-            book.durable(sent);
+            put.awaitDurable(sender.sent());
+            book.durable(sender.sent());
             advanced();
             meter.reached(book.position());
             long now = System.nanoTime();
@@ -569,7 +575,7 @@ public final class Shipper implements AutoCloseable {
             }
             if (now - expectedAt >= options.retryDamage().toNanos()) {
                 expectedAt = now;
-                giveExpected();
+                sender.giveExpected(expected.get(), options.batchFrames());
             }
             int problems = book.problems();
             if (problems == 0) {
@@ -581,15 +587,14 @@ public final class Shipper implements AutoCloseable {
                 retryMillis =
                         Math.min(retryMillis * 2, options.retryDamage().toMillis() * RETRY_GROWTH);
                 retryAt = now + Duration.ofMillis(retryMillis).toNanos();
-                next = book.floor();
-                book.forgetUnshipped(Run.this::isSwept);
+                sender.rewind();
                 return;
             }
             problemsBefore = problems;
             saveCursor(true);
             lock.lock();
             try {
-                if (local.durableEnd().compareTo(next) <= 0) {
+                if (local.durableEnd().compareTo(sender.next()) <= 0) {
                     restUnlessStopped(options.poll());
                 }
             } finally {
@@ -597,144 +602,10 @@ public final class Shipper implements AutoCloseable {
             }
         }
 
-        /** Gives the peer those of the expected pieces that it lacks and this store has. */
-        private void giveExpected() throws IOException {
-            List<ChunkId> pieces = new ArrayList<>();
-            for (ChunkId piece : expected.get()) {
-                if (pieces.size() < options.batchFrames() && local.holds(piece)) {
-                    pieces.add(piece);
-                }
-            }
-            if (pieces.isEmpty()) {
-                return;
-            }
-            BitSet missing = client.missing(session, pieces);
-            for (int i = missing.nextSetBit(0); i >= 0 && goOn(); i = missing.nextSetBit(i + 1)) {
-                log.warn("Piece {} was shipped to {}, which lacks it", pieces.get(i), peerName);
-                piece(
-                        new ChunkStore.Tailed(
-                                pieces.get(i), FrameKind.PIECE, 0, next, Optional.empty()),
-                        true);
-            }
-        }
-
-        /** Whether the local store has let go of a frame: it is no loss then that it is not there. */
-        private boolean isSwept(ChunkId id) {
-            try {
-                local.read(id);
-                return false;
-            } catch (StoreException.Missing e) {
-                return true;
-            } catch (IOException e) {
-                return false;
-            }
-        }
-
-        private void ship(List<ChunkStore.Tailed> batch) throws IOException {
-            List<ChunkId> ids = new ArrayList<>(batch.size());
-            batch.forEach(frame -> ids.add(frame.id()));
-            BitSet missing = client.missing(session, ids);
-            heard();
-            for (int i = 0; i < batch.size() && goOn(); i++) {
-                ChunkStore.Tailed frame = batch.get(i);
-                if (frame.kind() == FrameKind.PIECE) {
-                    piece(frame, missing.get(i));
-                } else if (missing.get(i)) {
-                    send(frame);
-                } else {
-                    book.held(frame.id());
-                    meter.had(frame.after(), frame.frameBytes());
-                }
-                next = frame.after();
-                book.mark(sent, next);
-            }
-            put.flush();
-        }
-
-        private void heard() {
+        @Override
+        public void heard() {
             heardAt = System.nanoTime();
             contacted(session.storeIncarnation());
-        }
-
-        /** Sends a DATA or NODE frame; a damaged one is noted instead. */
-        private void send(ChunkStore.Tailed frame) throws IOException {
-            Optional<String> damage = send(frame.id());
-            if (damage.isPresent() && isSwept(frame.id())) {
-                book.held(frame.id());
-            } else if (damage.isPresent()) {
-                log.warn("Not shipped to {}: {}", peerName, damage.get());
-                book.damaged(next, new ShipStatus.Damage(frame.id(), frame.after(), damage.get()));
-            } else {
-                meter.moved(frame.after(), frame.frameBytes());
-            }
-        }
-
-        /** Sends a frame; says why not when its bytes are not what was stored. */
-        private Optional<String> send(ChunkId id) throws IOException {
-            byte[] bytes;
-            try {
-                bytes = local.read(id);
-            } catch (StoreException.Corrupt | StoreException.Missing e) {
-                return Optional.of(String.valueOf(e.getMessage()));
-            }
-            sent = put.put(bytes);
-            book.moved(bytes.length);
-            book.held(id);
-            return Optional.empty();
-        }
-
-        /** Commits a piece at the peer, giving it whatever it still lacks. */
-        private void piece(ChunkStore.Tailed frame, boolean missing) throws IOException {
-            ChunkId id = frame.id();
-            if (!missing) {
-                book.committed(id);
-                meter.had(frame.after(), frame.frameBytes());
-                return;
-            }
-            byte[] bytes;
-            try {
-                bytes = local.read(id);
-            } catch (StoreException.Missing e) {
-                return; // swept since the log was read
-            } catch (StoreException.Corrupt e) {
-                book.damaged(
-                        next,
-                        new ShipStatus.Damage(id, frame.after(), String.valueOf(e.getMessage())));
-                return;
-            }
-            Set<ChunkId> tried = new HashSet<>();
-            for (int round = 0; ; round++) {
-                put.awaitDurable(sent);
-                CommitResult result = client.commitPiece(session, bytes);
-                heard();
-                if (result.committed()) {
-                    book.moved(bytes.length);
-                    meter.moved(frame.after(), frame.frameBytes());
-                    book.committed(id);
-                    return;
-                }
-                boolean progress = false;
-                for (ChunkId lacking : result.missing()) {
-                    if (tried.add(lacking) && send(lacking).isEmpty()) {
-                        progress = true;
-                    }
-                }
-                if (!progress || round == COMMIT_ROUNDS) {
-                    log.warn(
-                            "Piece {} stays unshipped to {}: {} frames are missing there",
-                            id,
-                            peerName,
-                            result.missing().size());
-                    book.stuck(
-                            next,
-                            new ShipStatus.Unshipped(
-                                    id,
-                                    frame.after(),
-                                    result.missing()
-                                            .subList(0, Math.min(100, result.missing().size()))));
-                    return;
-                }
-            }
         }
     }
 

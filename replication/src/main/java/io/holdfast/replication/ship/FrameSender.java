@@ -1,0 +1,219 @@
+package io.holdfast.replication.ship;
+
+import io.holdfast.agent.storage.CommitResult;
+import io.holdfast.agent.storage.StorageClient;
+import io.holdfast.agent.storage.StorageSession;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.StoreException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends frames over one connection of a {@link Shipper}: asks what the peer lacks, sends that, commits pieces, and
+ * notes each outcome in the shipper's book. The shipper says when; only its thread comes here.
+ */
+final class FrameSender {
+    private static final Logger log = LoggerFactory.getLogger(Shipper.class);
+    private static final int COMMIT_ROUNDS = 1_000;
+
+    /** The connection that a sender works for. */
+    interface Connection {
+        StorageSession session();
+
+        StorageClient.PutStream put();
+
+        /** False once the shipper is paused or closed. */
+        boolean goOn();
+
+        /** Notes that the peer has answered. */
+        void heard();
+    }
+
+    private final ChunkStore local;
+    private final String peerName;
+    private final StorageClient client;
+    private final ShipBook book;
+    private final CatchUpMeter meter;
+    private final Connection connection;
+    private LogPosition next;
+    private long sent;
+
+    FrameSender(
+            ChunkStore local,
+            String peerName,
+            StorageClient client,
+            ShipBook book,
+            CatchUpMeter meter,
+            Connection connection) {
+        this.local = local;
+        this.peerName = peerName;
+        this.client = client;
+        this.book = book;
+        this.meter = meter;
+        this.connection = connection;
+        this.next = book.floor();
+    }
+
+    /** Where in the local log the next batch begins. */
+    LogPosition next() {
+        return next;
+    }
+
+    /** The stream's number for the frame that was sent last; 0 for none. */
+    long sent() {
+        return sent;
+    }
+
+    /** Goes back to the oldest frame that could not be shipped, to try again from there. */
+    void rewind() {
+        next = book.floor();
+        book.forgetUnshipped(this::isSwept);
+    }
+
+    /** Ships the frames that follow {@link #next}, in order, until the shipper is paused or closed. */
+    void ship(List<ChunkStore.Tailed> batch) throws IOException {
+        List<ChunkId> ids = new ArrayList<>(batch.size());
+        batch.forEach(frame -> ids.add(frame.id()));
+        BitSet missing = client.missing(connection.session(), ids);
+        connection.heard();
+        for (int i = 0; i < batch.size() && connection.goOn(); i++) {
+            ChunkStore.Tailed frame = batch.get(i);
+            if (frame.kind() == FrameKind.PIECE) {
+                piece(frame, missing.get(i));
+            } else if (missing.get(i)) {
+                send(frame);
+            } else {
+                book.held(frame.id());
+                meter.had(frame.after(), frame.frameBytes());
+            }
+            next = frame.after();
+            book.mark(sent, next);
+        }
+        connection.put().flush();
+    }
+
+    /** Gives the peer those of the expected pieces that it lacks and this store has. */
+    void giveExpected(List<ChunkId> expected, int most) throws IOException {
+        List<ChunkId> pieces = new ArrayList<>();
+        for (ChunkId piece : expected) {
+            if (pieces.size() < most && local.holds(piece)) {
+                pieces.add(piece);
+            }
+        }
+        if (pieces.isEmpty()) {
+            return;
+        }
+        BitSet missing = client.missing(connection.session(), pieces);
+        for (int i = missing.nextSetBit(0);
+                i >= 0 && connection.goOn();
+                i = missing.nextSetBit(i + 1)) {
+            log.warn("Piece {} was shipped to {}, which lacks it", pieces.get(i), peerName);
+            piece(
+                    new ChunkStore.Tailed(
+                            pieces.get(i), FrameKind.PIECE, 0, next, Optional.empty()),
+                    true);
+        }
+    }
+
+    /** Whether the local store has let go of a frame: it is no loss then that it is not there. */
+    private boolean isSwept(ChunkId id) {
+        try {
+            local.read(id);
+            return false;
+        } catch (StoreException.Missing e) {
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Sends a DATA or NODE frame; a damaged one is noted instead. */
+    private void send(ChunkStore.Tailed frame) throws IOException {
+        Optional<String> damage = send(frame.id());
+        if (damage.isPresent() && isSwept(frame.id())) {
+            book.held(frame.id());
+        } else if (damage.isPresent()) {
+            log.warn("Not shipped to {}: {}", peerName, damage.get());
+            book.damaged(next, new ShipStatus.Damage(frame.id(), frame.after(), damage.get()));
+        } else {
+            meter.moved(frame.after(), frame.frameBytes());
+        }
+    }
+
+    /** Sends a frame; says why not when its bytes are not what was stored. */
+    private Optional<String> send(ChunkId id) throws IOException {
+        byte[] bytes;
+        try {
+            bytes = local.read(id);
+        } catch (StoreException.Corrupt | StoreException.Missing e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+        sent = connection.put().put(bytes);
+        book.moved(bytes.length);
+        book.held(id);
+        return Optional.empty();
+    }
+
+    /** Commits a piece at the peer, giving it whatever it still lacks. */
+    private void piece(ChunkStore.Tailed frame, boolean missing) throws IOException {
+        ChunkId id = frame.id();
+        if (!missing) {
+            book.committed(id);
+            meter.had(frame.after(), frame.frameBytes());
+            return;
+        }
+        byte[] bytes;
+        try {
+            bytes = local.read(id);
+        } catch (StoreException.Missing e) {
+            return; // swept since the log was read
+        } catch (StoreException.Corrupt e) {
+            book.damaged(
+                    next, new ShipStatus.Damage(id, frame.after(), String.valueOf(e.getMessage())));
+            return;
+        }
+        Set<ChunkId> tried = new HashSet<>();
+        for (int round = 0; ; round++) {
+            connection.put().awaitDurable(sent);
+            CommitResult result = client.commitPiece(connection.session(), bytes);
+            connection.heard();
+            if (result.committed()) {
+                book.moved(bytes.length);
+                meter.moved(frame.after(), frame.frameBytes());
+                book.committed(id);
+                return;
+            }
+            boolean progress = false;
+            for (ChunkId lacking : result.missing()) {
+                if (tried.add(lacking) && send(lacking).isEmpty()) {
+                    progress = true;
+                }
+            }
+            if (!progress || round == COMMIT_ROUNDS) {
+                log.warn(
+                        "Piece {} stays unshipped to {}: {} frames are missing there",
+                        id,
+                        peerName,
+                        result.missing().size());
+                book.stuck(
+                        next,
+                        new ShipStatus.Unshipped(
+                                id,
+                                frame.after(),
+                                result.missing()
+                                        .subList(0, Math.min(100, result.missing().size()))));
+                return;
+            }
+        }
+    }
+}
