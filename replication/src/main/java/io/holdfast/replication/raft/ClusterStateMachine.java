@@ -329,7 +329,7 @@ final class ClusterStateMachine extends BaseStateMachine {
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId member, @Nullable RaftPeerId leader) {
         syncMetadata();
-        host.leaderChanged(lineage, Optional.ofNullable(leader).map(RaftHost::nodeOf));
+        host.leaderChanged(lineage, Optional.ofNullable(leader).map(RatisNode::nodeOf));
     }
 
     @Override

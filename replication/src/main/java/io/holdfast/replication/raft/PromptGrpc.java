@@ -95,7 +95,7 @@ public final class PromptGrpc implements RpcType {
                 TlsMaterial tls) {
             super(server, state, follower);
             this.tls = tls;
-            this.subject = tls.identity().role() + "/" + RaftHost.nodeOf(follower.getId());
+            this.subject = tls.identity().role() + "/" + RatisNode.nodeOf(follower.getId());
             this.revoked = tls.revocations().until(subject);
         }
 

@@ -1,7 +1,6 @@
 package io.holdfast.replication.raft;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.DurableFile;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.replication.raft.ClusterStateMachine.View;
 import io.holdfast.replication.state.ClusterState;
@@ -11,20 +10,14 @@ import io.holdfast.replication.state.RecordEvent;
 import io.holdfast.replication.state.Reply;
 import io.holdfast.replication.state.Seed;
 import io.holdfast.replication.state.Tail;
-import io.holdfast.replication.state.WriteReplies;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,47 +27,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.apache.ratis.client.RaftClient;
-import org.apache.ratis.client.RaftClientConfigKeys;
-import org.apache.ratis.conf.Parameters;
-import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.grpc.GrpcConfigKeys;
-import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.proto.RaftProtos;
-import org.apache.ratis.protocol.ClientId;
-import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.Message;
-import org.apache.ratis.protocol.RaftClientReply;
-import org.apache.ratis.protocol.RaftClientRequest;
-import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.protocol.SetConfigurationRequest;
-import org.apache.ratis.protocol.SnapshotManagementRequest;
-import org.apache.ratis.protocol.exceptions.AlreadyClosedException;
-import org.apache.ratis.protocol.exceptions.GroupMismatchException;
-import org.apache.ratis.protocol.exceptions.StateMachineException;
-import org.apache.ratis.retry.RetryPolicies;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
-import org.apache.ratis.server.storage.RaftStorage;
-import org.apache.ratis.util.LifeCycle;
-import org.apache.ratis.util.SizeInBytes;
-import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -82,9 +44,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The Raft server of one node, with a Raft group for each lineage that is open here. Thread-safe.
  *
- * <p>Its folder: {@code incarnation} ({@link StorageIncarnation}), {@code lineages/UUID} (Ratis'
- * files of one lineage), {@code specs/UUID[.created]} (the members a lineage was opened
- * with, for a restart before Ratis has logged them), {@code archive/UUID} (closed lineages; nothing is ever deleted).
+ * <p>The host opens and closes lineages, and tells listeners what happens. It leaves its files to {@link
+ * RaftFolder}, writes to {@link LeaderCalls}, changes of members to {@link MemberChanges}, and reading the
+ * log to {@link LogReader}. {@link RatisNode} holds Ratis' server and clients for them.
  *
  * <p>Ratis survives things after which a member must not go on: a failed log, an apply that failed, a
  * group that closed itself after a long pause. Each calls the {@code fatal} hook, once; in production
@@ -94,35 +56,24 @@ import org.slf4j.LoggerFactory;
  * command carries the epoch of its proposer.
  */
 public final class RaftHost implements AutoCloseable {
-    static final String LINEAGES = "lineages";
-    private static final String SPECS = "specs";
-    private static final String ARCHIVE = "archive";
-    private static final long PAUSE_MILLIS = 50;
     private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
 
     private final String nodeId;
     private final UUID incarnation;
-    private final Path folder;
-    private final RaftSettings settings;
+    private final RaftFolder folder;
     private final InstantSource clock;
     private final Consumer<String> fatal;
     private final RaftPeerId self;
-    private final RaftProperties properties;
-    private final Parameters parameters;
-
-    /** Which node listens at an address: whose certificate must answer there. */
-    private final Map<String, String> dialled = new ConcurrentHashMap<>();
+    private final RatisNode ratis;
+    private final LeaderCalls leaderCalls;
+    private final MemberChanges memberChanges;
+    private final LogReader logReader;
 
     private final List<RaftEvents> events = new CopyOnWriteArrayList<>();
     private final Map<UUID, ClusterStateMachine> machines = new ConcurrentHashMap<>();
-    private final Map<UUID, RaftClient> clients = new ConcurrentHashMap<>();
     private final Set<UUID> closing = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean dead = new AtomicBoolean();
     private final AtomicBoolean closed = new AtomicBoolean();
-    private final AtomicLong calls = new AtomicLong();
-    private final ClientId clientId = ClientId.randomId();
-    private final ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor();
-    private volatile @Nullable RaftServer server;
 
     private RaftHost(
             String nodeId,
@@ -135,14 +86,15 @@ public final class RaftHost implements AutoCloseable {
             Consumer<String> fatal) {
         this.nodeId = nodeId;
         this.incarnation = incarnation;
-        this.folder = folder;
-        this.settings = settings;
+        this.folder = new RaftFolder(folder, settings);
         this.clock = clock;
         this.fatal = fatal;
         this.self =
                 RaftPeerId.valueOf(new Member(nodeId, incarnation, address, true, 0).memberId());
-        this.properties = properties(folder, address, settings);
-        this.parameters = parameters(tls);
+        this.ratis = new RatisNode(nodeId, self, folder, address, tls, settings);
+        this.leaderCalls = new LeaderCalls(ratis, settings);
+        this.memberChanges = new MemberChanges(ratis, settings);
+        this.logReader = new LogReader(ratis, this::view);
     }
 
     /**
@@ -190,40 +142,9 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    /** Ratis would stop with a name of its own for it. */
-    private void requireSpace() throws IOException {
-        long free = Files.getFileStore(folder).getUsableSpace();
-        if (free < settings.freeSpaceMinBytes()) {
-            throw new IOException(
-                    "The disk below "
-                            + folder
-                            + " has "
-                            + free / 1_000_000
-                            + " MB free, and the cluster's record needs "
-                            + settings.freeSpaceMinBytes() / 1_000_000
-                            + " MB to go on. Free some, or make the disk larger, then start this node"
-                            + " again; nothing is lost");
-        }
-    }
-
     private void open() throws IOException {
-        for (String name : List.of(LINEAGES, SPECS, ARCHIVE)) {
-            Files.createDirectories(folder.resolve(name));
-        }
-        DurableFile.syncFolder(folder);
-        refuseHollowLineages();
-        requireSpace();
-        requireFreeAddress();
-        RaftServer started =
-                RaftServer.newBuilder()
-                        .setServerId(self)
-                        .setOption(RaftStorage.StartupOption.RECOVER)
-                        .setProperties(properties)
-                        .setParameters(parameters)
-                        .setStateMachineRegistry(this::newMachine)
-                        .build();
-        server = started;
-        started.start();
+        folder.prepare();
+        RaftServer started = ratis.start(this::newMachine);
         reopenUnstartedLineages(started);
         for (UUID lineage : lineages()) {
             showApplied(lineage);
@@ -246,28 +167,11 @@ public final class RaftHost implements AutoCloseable {
             return;
         }
         View base = machine.view();
-        List<Tail.LogEntry> entries = entries(log, base.index() + 1, before.get().getIndex());
+        List<Tail.LogEntry> entries =
+                LogReader.entries(log, base.index() + 1, before.get().getIndex());
         if (entries.size() == before.get().getIndex() - base.index()) {
             Tail tail = Tail.of(lineage, base.term(), base.index(), base.state(), entries);
             machine.show(new View(tail.materialize(), tail.lastTerm(), tail.lastIndex()));
-        }
-    }
-
-    /** Ratis ends the process, without a word to us, when it cannot listen. */
-    private void requireFreeAddress() throws IOException {
-        String host = GrpcConfigKeys.Server.host(properties);
-        int port = GrpcConfigKeys.Server.port(properties);
-        try (ServerSocket probe = new ServerSocket()) {
-            probe.setReuseAddress(true);
-            probe.bind(new InetSocketAddress(host, port));
-        } catch (IOException e) {
-            throw new IOException(
-                    "Cannot listen at "
-                            + Endpoint.of(host, port)
-                            + " for Raft: "
-                            + e.getMessage()
-                            + ". Free the port, or configure another address.",
-                    e);
         }
     }
 
@@ -277,59 +181,22 @@ public final class RaftHost implements AutoCloseable {
         return machine;
     }
 
-    /**
-     * Ratis formats a folder without {@code raft-meta}, silently. One without a log is what a crash
-     * leaves while a lineage is created, and is set aside; one with a log has lost something.
-     */
-    private void refuseHollowLineages() throws IOException {
-        try (Stream<Path> found = Files.list(folder.resolve(LINEAGES))) {
-            for (Path lineage : found.toList()) {
-                Path current = lineage.resolve("current");
-                if (Files.exists(current.resolve("raft-meta"))) {
-                    continue;
-                }
-                if (holdsFiles(current, "log_") || holdsFiles(lineage.resolve("sm"), "snapshot")) {
-                    throw new IOException(
-                            "Lineage folder "
-                                    + lineage
-                                    + " has lost its file current/raft-meta. Start this node with"
-                                    + " an empty Raft folder, as a new member.");
-                }
-                archive(lineage);
-            }
-        }
-    }
-
-    private static boolean holdsFiles(Path folder, String prefix) throws IOException {
-        if (!Files.isDirectory(folder)) {
-            return false;
-        }
-        try (Stream<Path> files = Files.list(folder)) {
-            return files.anyMatch(f -> f.getFileName().toString().startsWith(prefix));
-        }
-    }
-
     /** Finishes what a crash interrupted, and refuses what somebody has removed. */
     private void reopenUnstartedLineages(RaftServer started) throws IOException {
-        try (Stream<Path> files = Files.list(folder.resolve(SPECS))) {
-            for (Path file : files.toList()) {
-                if (file.getFileName().toString().endsWith(".tmp")) {
-                    continue;
-                }
-                LineageSpec spec = SpecFile.read(file);
-                if (isOpen(spec.lineage())) {
-                    reopenWithMembers(started, spec);
-                } else if (file.equals(createdSpec(spec.lineage()))) {
-                    throw new IOException(
-                            "The folder "
-                                    + lineageFolder(spec.lineage())
-                                    + " has disappeared. Restore it, or start this node with an"
-                                    + " empty Raft folder, as a new member.");
-                } else {
-                    addGroup(spec, true);
-                }
-                finishSpec(spec);
+        for (Path file : folder.specs()) {
+            LineageSpec spec = SpecFile.read(file);
+            if (isOpen(spec.lineage())) {
+                reopenWithMembers(started, spec);
+            } else if (file.equals(folder.createdSpec(spec.lineage()))) {
+                throw new IOException(
+                        "The folder "
+                                + folder.lineageFolder(spec.lineage())
+                                + " has disappeared. Restore it, or start this node with an"
+                                + " empty Raft folder, as a new member.");
+            } else {
+                addGroup(spec, true);
             }
+            folder.finishSpec(spec);
         }
     }
 
@@ -345,155 +212,21 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    private Path pendingSpec(UUID lineage) {
-        return folder.resolve(SPECS).resolve(lineage.toString());
-    }
-
-    private Path createdSpec(UUID lineage) {
-        return folder.resolve(SPECS).resolve(lineage + ".created");
-    }
-
-    /** From now on the lineage's folder must be there at every start. */
-    private void finishSpec(LineageSpec spec) throws IOException {
-        Path group = lineageFolder(spec.lineage());
-        for (Path path : List.of(group.resolve("current"), group, folder.resolve(LINEAGES))) {
-            DurableFile.syncFolder(path);
-        }
-        Path pending = pendingSpec(spec.lineage());
-        if (Files.exists(pending)) {
-            Files.move(
-                    pending,
-                    createdSpec(spec.lineage()),
-                    java.nio.file.StandardCopyOption.ATOMIC_MOVE);
-            DurableFile.syncFolder(folder.resolve(SPECS));
-        }
-    }
-
-    // ------------------------------------------------------------------ settings
-
-    private static RaftProperties properties(Path folder, Endpoint address, RaftSettings s) {
-        RaftProperties p = new RaftProperties();
-        org.apache.ratis.RaftConfigKeys.Rpc.setType(p, new PromptGrpc());
-        GrpcConfigKeys.Server.setHost(p, address.host());
-        GrpcConfigKeys.Server.setPort(p, address.requirePort());
-        // One stream to each follower keeps what PromptGrpc tells behind the entries that it tells
-        // of.
-        GrpcConfigKeys.Server.setHeartbeatChannel(p, false);
-        RaftServerConfigKeys.setStorageDir(p, List.of(folder.resolve(LINEAGES).toFile()));
-        RaftServerConfigKeys.setRemovedGroupsDir(p, folder.resolve(ARCHIVE).toFile());
-        RaftServerConfigKeys.setStorageFreeSpaceMin(p, SizeInBytes.valueOf(s.freeSpaceMinBytes()));
-        RaftServerConfigKeys.setCloseThreshold(p, seconds(60));
-        TimeDuration min = millis(s.electionMin());
-        TimeDuration max = millis(s.electionMax());
-        RaftServerConfigKeys.Rpc.setTimeoutMin(p, min);
-        RaftServerConfigKeys.Rpc.setTimeoutMax(p, max);
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(p, min);
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(p, max);
-        RaftServerConfigKeys.Rpc.setSlownessTimeout(p, seconds(30));
-        RaftServerConfigKeys.LeaderElection.setPreVote(p, true);
-        // A lineage is stretched over both sites and the witness in one step (addMembers).
-        RaftServerConfigKeys.LeaderElection.setMemberMajorityAdd(p, true);
-        RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
-                p, max.multiply(4).compareTo(seconds(10)) < 0 ? max.multiply(4) : seconds(10));
-        RaftServerConfigKeys.Notification.setNoLeaderTimeout(p, seconds(5));
-        RaftServerConfigKeys.Read.setOption(p, RaftServerConfigKeys.Read.Option.LINEARIZABLE);
-        RaftServerConfigKeys.Read.setLeaderLeaseEnabled(p, false);
-        RaftServerConfigKeys.Read.setTimeout(p, millis(s.submitTimeout()));
-        RaftServerConfigKeys.Log.setCorruptionPolicy(
-                p, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
-        RaftServerConfigKeys.Log.setSegmentSizeMax(p, SizeInBytes.valueOf(s.segmentBytes()));
-        RaftServerConfigKeys.Log.setPreallocatedSize(
-                p, SizeInBytes.valueOf(Math.min(s.segmentBytes(), 1 << 20)));
-        RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(p, true);
-        RaftServerConfigKeys.Log.setPurgePreservationLogNum(p, s.preservedEntries());
-        RaftServerConfigKeys.Log.setPurgeGap(p, (int) Math.min(1024, s.snapshotEntries()));
-        RaftServerConfigKeys.Log.setUnsafeFlushEnabled(p, false);
-        RaftServerConfigKeys.Log.setAsyncFlushEnabled(p, false);
-        // An entry after each commit, to remember it: a second fsync of every member for each
-        // write, and a
-        // follower hears of the commit after that. AppliedMark remembers it without.
-        RaftServerConfigKeys.Log.setLogMetadataEnabled(p, false);
-        RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(p, SizeInBytes.valueOf("1MB"));
-        RaftServerConfigKeys.Log.Appender.setWaitTimeMin(p, TimeDuration.ONE_MILLISECOND);
-        RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(p, true);
-        RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(p, s.snapshotEntries());
-        // Stopping is no different from being killed: the log is enough, and closing is quick.
-        RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(p, false);
-        RaftServerConfigKeys.Snapshot.setTriggerWhenRemoveEnabled(p, false);
-        RaftServerConfigKeys.Snapshot.setCreationGap(p, 1);
-        RaftServerConfigKeys.Snapshot.setRetentionFileNum(p, 3);
-        RaftClientConfigKeys.Rpc.setRequestTimeout(
-                p, seconds((int) Math.max(3, s.electionMax().toSeconds() * 3)));
-        return p;
-    }
-
-    private Parameters parameters(TlsMaterial tls) {
-        Parameters p = new Parameters();
-        GrpcTlsConfig config =
-                new GrpcTlsConfig(
-                        tls.keyManager(),
-                        tls.trustManager(
-                                tls.identity().role(),
-                                this::nodeAt,
-                                (_, _, message) -> LOG.warn("{}: {}", self, message)),
-                        true);
-        GrpcConfigKeys.TLS.setConf(p, config);
-        RevokedPeers revoked = new RevokedPeers(tls, config);
-        GrpcConfigKeys.Server.setServicesCustomizer(
-                p,
-                (builder, types) ->
-                        revoked.customize(builder.intercept(new Addressee(self)), types));
-        p.put(PromptGrpc.IDENTITY, tls, TlsMaterial.class);
-        return p;
-    }
-
-    /** The member that listens at an address; empty for one that this node has never heard of. */
-    private Optional<String> nodeAt(@Nullable String host, int port) {
-        String address = host + ":" + port;
-        if (!dialled.containsKey(address) && server != null) {
-            lineages().forEach(this::members); // after a start only Ratis knows them
-        }
-        return Optional.ofNullable(dialled.get(address));
-    }
-
-    private RaftPeer remembered(Member member) {
-        dialled.put(member.raft().toString(), member.nodeId());
-        return peer(member);
-    }
-
-    private static TimeDuration millis(Duration d) {
-        return TimeDuration.valueOf(d.toMillis(), TimeUnit.MILLISECONDS);
-    }
-
-    private static TimeDuration seconds(int n) {
-        return TimeDuration.valueOf(n, TimeUnit.SECONDS);
-    }
-
     // ------------------------------------------------------------------ lineages
 
     /** This node as a member. */
     public Member self(boolean voter, int priority) {
-        return new Member(
-                nodeId,
-                incarnation,
-                Endpoint.of(
-                        GrpcConfigKeys.Server.host(properties),
-                        GrpcConfigKeys.Server.port(properties)),
-                voter,
-                priority);
+        return new Member(nodeId, incarnation, ratis.address(), voter, priority);
     }
 
     /** The lineages that are open here. */
     public List<UUID> lineages() {
-        List<UUID> ids = new ArrayList<>();
-        running().getGroupIds().forEach(id -> ids.add(id.getUuid()));
-        ids.sort(Comparator.naturalOrder());
-        return ids;
+        return ratis.lineages();
     }
 
     /** Whether a lineage is open here. */
     public boolean isOpen(UUID lineage) {
-        return lineages().contains(lineage);
+        return ratis.isOpen(lineage);
     }
 
     /**
@@ -531,23 +264,16 @@ public final class RaftHost implements AutoCloseable {
         if (isOpen(spec.lineage())) {
             return;
         }
-        SpecFile.write(pendingSpec(spec.lineage()), spec);
+        SpecFile.write(folder.pendingSpec(spec.lineage()), spec);
         addGroup(spec, true);
-        finishSpec(spec);
+        folder.finishSpec(spec);
         showApplied(spec.lineage());
     }
 
     /** With {@code format} as a new member, unless it was closed here: then with the log that it had. */
     private void addGroup(LineageSpec spec, boolean format) throws IOException {
-        boolean fresh = format && !unarchive(spec.lineage());
-        RaftGroupId id = RaftGroupId.valueOf(spec.lineage());
-        RaftGroup group =
-                RaftGroup.valueOf(id, spec.members().stream().map(this::remembered).toList());
-        requireSuccess(
-                running()
-                        .groupManagement(
-                                GroupManagementRequest.newAdd(
-                                        clientId, self, calls.incrementAndGet(), group, fresh)));
+        boolean fresh = format && !folder.unarchive(spec.lineage());
+        ratis.addGroup(spec, fresh);
     }
 
     /**
@@ -560,111 +286,39 @@ public final class RaftHost implements AutoCloseable {
             removeGroup(lineage);
         }
         machines.remove(lineage);
-        forgetClient(lineage);
-        // First the specification: with it, a start would expect or create the folder.
-        boolean known = Files.deleteIfExists(pendingSpec(lineage));
-        if (Files.deleteIfExists(createdSpec(lineage)) || known) {
-            DurableFile.syncFolder(folder.resolve(SPECS));
-        }
-        Path group = lineageFolder(lineage);
-        return Files.isDirectory(group) ? Optional.of(archive(group)) : Optional.empty();
+        ratis.forgetClient(lineage);
+        return folder.retire(lineage);
     }
 
     private void removeGroup(UUID lineage) throws IOException {
         closing.add(lineage);
         try {
-            requireSuccess(
-                    running()
-                            .groupManagement(
-                                    GroupManagementRequest.newRemove(
-                                            clientId,
-                                            self,
-                                            calls.incrementAndGet(),
-                                            RaftGroupId.valueOf(lineage),
-                                            false,
-                                            false)));
+            ratis.removeGroup(lineage);
         } finally {
             closing.remove(lineage);
         }
-    }
-
-    private Path archive(Path group) throws IOException {
-        Path archive = folder.resolve(ARCHIVE);
-        String name = group.getFileName().toString();
-        Path target = archive.resolve(name);
-        for (int n = 2; Files.exists(target); n++) {
-            target = archive.resolve(name + "." + n);
-        }
-        Files.move(group, target, java.nio.file.StandardCopyOption.ATOMIC_MOVE);
-        DurableFile.syncFolder(archive);
-        DurableFile.syncFolder(folder.resolve(LINEAGES));
-        return target;
-    }
-
-    /**
-     * Brings back what was archived last of a lineage. Whoever has voted and acknowledged in it is that
-     * voter for good: without its log and its vote, what a majority has committed could be lost.
-     */
-    private boolean unarchive(UUID lineage) throws IOException {
-        Path target = lineageFolder(lineage);
-        if (Files.exists(target)) {
-            return false;
-        }
-        Optional<Path> newest = Optional.empty();
-        Path archive = folder.resolve(ARCHIVE);
-        Path next = archive.resolve(lineage.toString());
-        for (int n = 2; Files.exists(next); n++) {
-            if (Files.exists(next.resolve("current").resolve("raft-meta"))) {
-                newest = Optional.of(next);
-            }
-            next = archive.resolve(lineage + "." + n);
-        }
-        if (newest.isEmpty()) {
-            return false;
-        }
-        Files.move(newest.get(), target, java.nio.file.StandardCopyOption.ATOMIC_MOVE);
-        DurableFile.syncFolder(folder.resolve(LINEAGES));
-        DurableFile.syncFolder(archive);
-        return true;
-    }
-
-    private Path lineageFolder(UUID lineage) {
-        return folder.resolve(LINEAGES).resolve(lineage.toString());
     }
 
     // ------------------------------------------------------------------ who leads, who belongs
 
     /** Whether this node leads and may serve: it has applied everything from earlier terms. */
     public boolean isLeader(UUID lineage) {
-        return division(lineage).filter(d -> d.getInfo().isLeaderReady()).isPresent();
+        return ratis.isLeader(lineage);
     }
 
     /** The node that leads, as far as this node knows. */
     public Optional<String> leader(UUID lineage) {
-        return division(lineage)
-                .flatMap(d -> Optional.ofNullable(d.getInfo().getLeaderId()))
-                .map(RaftHost::nodeOf);
+        return ratis.leader(lineage);
     }
 
     /** The newest term this node knows; 0 when the lineage is not open. */
     public long term(UUID lineage) {
-        return division(lineage).map(d -> d.getInfo().getCurrentTerm()).orElse(0L);
+        return ratis.term(lineage);
     }
 
     /** The members as this node knows them; empty when the lineage is not open. */
     public List<Member> members(UUID lineage) {
-        return division(lineage)
-                .map(d -> {
-                    RaftConfiguration conf = d.getRaftConf();
-                    List<Member> members = new ArrayList<>();
-                    conf.getCurrentPeers().forEach(p -> members.add(member(p, true)));
-                    conf.getCurrentPeers(RaftProtos.RaftPeerRole.LISTENER)
-                            .forEach(p -> members.add(member(p, false)));
-                    members.sort(Comparator.comparing(Member::nodeId));
-                    members.forEach(m -> dialled.put(m.raft().toString(), m.nodeId()));
-                    return members;
-                })
-                .orElse(List.of());
+        return ratis.members(lineage);
     }
 
     /**
@@ -674,81 +328,17 @@ public final class RaftHost implements AutoCloseable {
      * @throws IOException when it was not done within the submit timeout
      */
     public void addMember(UUID lineage, Member member) throws IOException {
-        reconfigure(
-                lineage,
-                now -> {
-                    List<Member> next = without(now, member.nodeId());
-                    next.add(member);
-                    return next;
-                });
+        memberChanges.addMember(lineage, member);
     }
 
     /** As {@link #addMember}, several in one step: no place has a majority on the way. */
     public void addMembers(UUID lineage, List<Member> added) throws IOException {
-        reconfigure(
-                lineage,
-                now -> {
-                    List<Member> next = new ArrayList<>(now);
-                    added.forEach(a -> next.removeIf(m -> m.nodeId().equals(a.nodeId())));
-                    next.addAll(added);
-                    return next;
-                });
+        memberChanges.addMembers(lineage, added);
     }
 
     /** Removes one member; call it on any other. Harmless when it does not belong. */
     public void removeMember(UUID lineage, String node) throws IOException {
-        reconfigure(lineage, now -> without(now, node));
-    }
-
-    private static List<Member> without(List<Member> members, String node) {
-        return members.stream()
-                .filter(m -> !m.nodeId().equals(node))
-                .collect(Collectors.toCollection(ArrayList::new));
-    }
-
-    /** Repeats when the members have changed under it, or when the leader has. */
-    private void reconfigure(UUID lineage, UnaryOperator<List<Member>> change) throws IOException {
-        for (int attempt = 1; ; attempt++) {
-            List<Member> now = members(lineage);
-            List<Member> next = change.apply(now);
-            if (now.equals(next.stream().sorted(Comparator.comparing(Member::nodeId)).toList())) {
-                return;
-            }
-            try {
-                requireSuccess(
-                        client(lineage)
-                                .admin()
-                                .setConfiguration(
-                                        SetConfigurationRequest.Arguments.newBuilder()
-                                                .setServersInCurrentConf(peers(now, true))
-                                                .setListenersInCurrentConf(peers(now, false))
-                                                .setServersInNewConf(peers(next, true))
-                                                .setListenersInNewConf(peers(next, false))
-                                                .setMode(
-                                                        SetConfigurationRequest.Mode
-                                                                .COMPARE_AND_SET)
-                                                .build()));
-            } catch (IOException e) {
-                LOG.debug("{}: members of {} not changed to {}", self, lineage, next, e);
-                if (!isOpen(lineage) || attempt >= attempts()) {
-                    throw new IOException(
-                            "The members of lineage "
-                                    + lineage
-                                    + " could not be changed from "
-                                    + now
-                                    + " to "
-                                    + next
-                                    + ": "
-                                    + e.getMessage(),
-                            e);
-                }
-            }
-            pause();
-        }
-    }
-
-    private List<RaftPeer> peers(List<Member> members, boolean voters) {
-        return members.stream().filter(m -> m.voter() == voters).map(this::remembered).toList();
+        memberChanges.removeMember(lineage, node);
     }
 
     /**
@@ -759,78 +349,7 @@ public final class RaftHost implements AutoCloseable {
      *     changed; or when it did not take over within {@code timeout}
      */
     public void transferLeadership(UUID lineage, String node, Duration timeout) throws IOException {
-        Member target =
-                members(lineage).stream()
-                        .filter(m -> m.nodeId().equals(node) && m.voter())
-                        .findFirst()
-                        .orElseThrow(() ->
-                                new IOException(
-                                        "Node "
-                                                + node
-                                                + " is no voter of lineage "
-                                                + lineage
-                                                + ": "
-                                                + members(lineage)));
-        requireAnswer(lineage, target);
-        // Ratis refuses a transfer unless the target has the highest priority; once it has, the
-        // leader hands over by itself as soon as the target has caught up.
-        reconfigure(lineage, now -> preferring(now, node));
-        if (!leader(lineage).equals(Optional.of(node))) {
-            requireSuccess(
-                    client(lineage)
-                            .admin()
-                            .transferLeadership(
-                                    RaftPeerId.valueOf(target.memberId()), timeout.toMillis()));
-        }
-    }
-
-    /** When this node leads: a member must have answered it within an election timeout. */
-    private void requireAnswer(UUID lineage, Member member) throws IOException {
-        Optional<RaftProtos.RoleInfoProto> leading =
-                division(lineage)
-                        .map(d -> d.getInfo().getRoleInfoProto())
-                        .filter(RaftProtos.RoleInfoProto::hasLeaderInfo);
-        if (leading.isEmpty() || member.memberId().equals(self.toString())) {
-            return;
-        }
-        Optional<Long> silentMillis =
-                leading.get().getLeaderInfo().getFollowerInfoList().stream()
-                        .filter(f -> f.getId().getId().toStringUtf8().equals(member.memberId()))
-                        .map(RaftProtos.ServerRpcProto::getLastRpcElapsedTimeMs)
-                        .findFirst();
-        // To one that has no appender at this moment Ratis would wait for ever.
-        if (silentMillis.isEmpty() || silentMillis.get() > settings.electionMin().toMillis()) {
-            throw new IOException(
-                    "Node "
-                            + member.nodeId()
-                            + " has not answered"
-                            + silentMillis.map(ms -> " for " + ms + " ms").orElse(" yet")
-                            + "; it is not given the lead of lineage "
-                            + lineage);
-        }
-    }
-
-    private static List<Member> preferring(List<Member> members, String node) {
-        int top = members.stream().mapToInt(Member::priority).max().orElse(0);
-        boolean alone =
-                members.stream()
-                        .filter(m -> m.voter() && m.priority() == top)
-                        .allMatch(m -> m.nodeId().equals(node));
-        if (alone) {
-            return members;
-        }
-        int preferred = Math.max(top, 1);
-        return members.stream()
-                .map(m -> {
-                    if (!m.voter()) {
-                        return m;
-                    }
-                    if (m.nodeId().equals(node)) {
-                        return m.asVoter(preferred);
-                    }
-                    return m.asVoter(Math.min(m.priority(), preferred - 1));
-                })
-                .collect(Collectors.toCollection(ArrayList::new));
+        memberChanges.transferLeadership(lineage, node, timeout);
     }
 
     // ------------------------------------------------------------------ writes and reads
@@ -848,96 +367,7 @@ public final class RaftHost implements AutoCloseable {
         ByteString bytes = new Entry(operation, epoch, 0, command).toBytes();
         Message message = Message.valueOf(ClusterStateMachine.theirs(bytes));
         return CompletableFuture.supplyAsync(
-                () -> unchecked(() -> write(lineage, message)), callers);
-    }
-
-    private Written write(UUID lineage, Message message) throws IOException {
-        if (!isOpen(lineage)) {
-            throw notOpen(lineage);
-        }
-        RaftClientReply reply;
-        try {
-            reply = isLeader(lineage) ? writeHere(lineage, message) : writeThere(lineage, message);
-        } catch (StateMachineException e) {
-            throw new IllegalArgumentException(
-                    e.getCause() == null ? e.getMessage() : e.getCause().getMessage(), e);
-        }
-        WriteReplies.WriteReply answer =
-                WriteReplies.parse(ClusterStateMachine.ours(reply.getMessage().getContent()));
-        return new Written(lineage, answer.index(), answer.term(), answer.reply());
-    }
-
-    /** The short way of the leader; when it has just lost that, the long one. */
-    private RaftClientReply writeHere(UUID lineage, Message message) throws IOException {
-        RaftClientReply reply;
-        try {
-            reply = ask(request(lineage, message, RaftClientRequest.writeRequestType()));
-        } catch (IOException e) {
-            throw unknown(lineage, e);
-        }
-        if (reply.isSuccess()) {
-            return reply;
-        }
-        if (reply.getStateMachineException() != null) {
-            throw reply.getStateMachineException();
-        }
-        // "Not leader" may be said of an entry that is in the log already: the operation id makes
-        // asking again safe.
-        return writeThere(lineage, message);
-    }
-
-    private RaftClientReply writeThere(UUID lineage, Message message) throws IOException {
-        for (int attempt = 1; ; attempt++) {
-            RaftClient client = null;
-            try {
-                client = client(lineage);
-                return requireSuccess(client.io().send(message));
-            } catch (StateMachineException e) {
-                throw e;
-            } catch (GroupMismatchException e) {
-                throw new SubmitException.Unavailable(
-                        "Lineage " + lineage + " is closed at the node that leads it.", e);
-            } catch (SubmitException.Unavailable e) {
-                if (!isOpen(lineage) || attempt >= attempts()) {
-                    throw e;
-                }
-            } catch (AlreadyClosedException e) {
-                // The members changed, and the client that knew the old ones was closed under us.
-                if (client != null) {
-                    clients.remove(lineage, client);
-                }
-                if (attempt >= attempts()) {
-                    throw unknown(lineage, e);
-                }
-            } catch (IOException e) {
-                throw unknown(lineage, e);
-            }
-            pause();
-        }
-    }
-
-    /** How often something may be tried within the submit timeout. */
-    private int attempts() {
-        return (int) Math.max(1, settings.submitTimeout().toMillis() / PAUSE_MILLIS);
-    }
-
-    private SubmitException unknown(UUID lineage, IOException e) {
-        forgetClient(lineage);
-        return new SubmitException.OutcomeUnknown(
-                "No answer from lineage "
-                        + lineage
-                        + " within "
-                        + settings.submitTimeout().toMillis()
-                        + " ms (leader "
-                        + leader(lineage).orElse("unknown")
-                        + "). The command may have been done, or may still be. Ask again with the"
-                        + " same operation id.",
-                e);
-    }
-
-    private SubmitException.Unavailable notOpen(UUID lineage) {
-        return new SubmitException.Unavailable(
-                "Lineage " + lineage + " is not open at node " + nodeId + ".", null);
+                () -> unchecked(() -> leaderCalls.write(lineage, message)), ratis.callers());
     }
 
     /** What is applied here, however old. @throws SubmitException.Unavailable when not open */
@@ -952,7 +382,7 @@ public final class RaftHost implements AutoCloseable {
 
     /** Index of the last entry in the log here, applied or not; -1 for none. */
     public long lastIndex(UUID lineage) throws SubmitException.Unavailable {
-        RaftServer.Division division = division(lineage).orElseThrow(() -> notOpen(lineage));
+        RaftServer.Division division = division(lineage).orElseThrow(() -> ratis.notOpen(lineage));
         TermIndex last = division.getRaftLog().getLastEntryTermIndex();
         return Math.max(view(lineage).index(), last == null ? -1 : last.getIndex());
     }
@@ -971,7 +401,7 @@ public final class RaftHost implements AutoCloseable {
     private View view(UUID lineage) throws SubmitException.Unavailable {
         ClusterStateMachine machine = machines.get(lineage);
         if (machine == null || !isOpen(lineage)) {
-            throw notOpen(lineage);
+            throw ratis.notOpen(lineage);
         }
         return machine.view();
     }
@@ -984,32 +414,10 @@ public final class RaftHost implements AutoCloseable {
         return CompletableFuture.supplyAsync(
                 () ->
                         unchecked(() -> {
-                            barrier(lineage);
+                            leaderCalls.barrier(lineage);
                             return state(lineage);
                         }),
-                callers);
-    }
-
-    private void barrier(UUID lineage) throws IOException {
-        if (!isOpen(lineage)) {
-            throw notOpen(lineage);
-        }
-        IOException last = null;
-        for (int attempt = 0; attempt < attempts() && isOpen(lineage); attempt++) {
-            try {
-                RaftClientReply reply =
-                        ask(request(lineage, Message.EMPTY, RaftClientRequest.readRequestType()));
-                if (reply.isSuccess()) {
-                    return;
-                }
-                last = reply.getException();
-            } catch (IOException e) {
-                last = e;
-            }
-            pause();
-        }
-        throw new SubmitException.Unavailable(
-                "Nobody leads lineage " + lineage + " as far as node " + nodeId + " knows.", last);
+                ratis.callers());
     }
 
     /**
@@ -1018,55 +426,7 @@ public final class RaftHost implements AutoCloseable {
      * @return false when nobody answered in time, or this node does not lead in this term
      */
     public boolean confirmLeadership(UUID lineage, long term) {
-        if (!leads(lineage, term)) {
-            return false;
-        }
-        try {
-            RaftClientReply reply =
-                    ask(request(lineage, Message.EMPTY, RaftClientRequest.readRequestType()));
-            return reply.isSuccess() && leads(lineage, term);
-        } catch (IOException | RuntimeException e) {
-            LOG.debug("{}: no majority of {} answers", self, lineage, e);
-            return false;
-        }
-    }
-
-    private boolean leads(UUID lineage, long term) {
-        return isLeader(lineage) && term(lineage) == term;
-    }
-
-    private static void pause() throws IOException {
-        try {
-            Thread.sleep(PAUSE_MILLIS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted while waiting for a leader", e);
-        }
-    }
-
-    private RaftClientRequest request(UUID lineage, Message message, RaftClientRequest.Type type) {
-        return RaftClientRequest.newBuilder()
-                .setClientId(clientId)
-                .setServerId(self)
-                .setGroupId(RaftGroupId.valueOf(lineage))
-                .setCallId(calls.incrementAndGet())
-                .setMessage(message)
-                .setType(type)
-                .build();
-    }
-
-    private RaftClientReply ask(RaftClientRequest request) throws IOException {
-        CompletableFuture<RaftClientReply> reply = running().submitClientRequestAsync(request);
-        try {
-            return reply.get(settings.submitTimeout().toMillis(), TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted while waiting for Raft", e);
-        } catch (ExecutionException e) {
-            throw e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
-        } catch (TimeoutException e) {
-            throw new IOException("no answer of the Raft log", e);
-        }
+        return leaderCalls.confirmLeadership(lineage, term);
     }
 
     // ------------------------------------------------------------------ tails and seeds
@@ -1079,25 +439,7 @@ public final class RaftHost implements AutoCloseable {
      * @throws IOException when the lineage is not open, or its log cannot be read
      */
     public Tail readTail(UUID lineage) throws IOException {
-        RaftServer.Division division = division(lineage).orElseThrow(() -> notOpen(lineage));
-        RaftLog log = division.getRaftLog();
-        for (int attempt = 0; attempt < 10; attempt++) {
-            View base = view(lineage);
-            TermIndex last = log.getLastEntryTermIndex();
-            if (last == null || last.getIndex() <= base.index()) {
-                return Tail.of(lineage, base.term(), base.index(), base.state(), List.of());
-            }
-            List<Tail.LogEntry> entries = entries(log, base.index() + 1, last.getIndex());
-            // Entries that a newer leader replaced meanwhile, or that were purged: read again.
-            if (entries.size() == last.getIndex() - base.index()
-                    && last.equals(log.getTermIndex(last.getIndex()))
-                    && entries.getLast().term() == last.getTerm()) {
-                return Tail.of(lineage, base.term(), base.index(), base.state(), entries);
-            }
-            pause();
-        }
-        throw new IOException(
-                "The log of lineage " + lineage + " changes faster than it can be read.");
+        return logReader.readTail(lineage);
     }
 
     /**
@@ -1106,46 +448,7 @@ public final class RaftHost implements AutoCloseable {
      * @throws IOException when the lineage is not open, or its log cannot be read
      */
     public List<Tail.LogEntry> readLog(UUID lineage, long lastIndex) throws IOException {
-        RaftLog log = division(lineage).orElseThrow(() -> notOpen(lineage)).getRaftLog();
-        List<Tail.LogEntry> entries = List.of();
-        for (int attempt = 0; attempt < 10; attempt++) {
-            long start = Math.max(0, log.getStartIndex());
-            entries = entries(log, start, lastIndex);
-            // An old segment that was purged meanwhile ends the walk early: read again.
-            if (start > lastIndex || entries.size() == lastIndex - start + 1) {
-                return entries;
-            }
-            pause();
-        }
-        throw new IOException(
-                "The log of lineage "
-                        + lineage
-                        + " ends after "
-                        + entries.size()
-                        + " entries, before "
-                        + lastIndex
-                        + ".");
-    }
-
-    private static List<Tail.LogEntry> entries(RaftLog log, long from, long to) throws IOException {
-        List<Tail.LogEntry> entries = new ArrayList<>();
-        for (long index = from; index <= to; index++) {
-            RaftProtos.LogEntryProto entry = log.get(index);
-            if (entry == null) {
-                break;
-            }
-            entries.add(
-                    new Tail.LogEntry(
-                            entry.getTerm(),
-                            entry.getIndex(),
-                            entry.hasStateMachineLogEntry()
-                                    ? ByteString.copyFrom(
-                                            entry.getStateMachineLogEntry()
-                                                    .getLogData()
-                                                    .asReadOnlyByteBuffer())
-                                    : ByteString.EMPTY));
-        }
-        return entries;
+        return logReader.readLog(lineage, lastIndex);
     }
 
     /**
@@ -1208,17 +511,7 @@ public final class RaftHost implements AutoCloseable {
 
     /** Takes a snapshot now. @return the index of the last entry in it */
     public long takeSnapshot(UUID lineage) throws IOException {
-        return requireSuccess(
-                        running()
-                                .snapshotManagement(
-                                        SnapshotManagementRequest.newCreate(
-                                                clientId,
-                                                self,
-                                                RaftGroupId.valueOf(lineage),
-                                                calls.incrementAndGet(),
-                                                settings.submitTimeout().toMillis(),
-                                                1)))
-                .getLogIndex();
+        return ratis.takeSnapshot(lineage);
     }
 
     // ------------------------------------------------------------------ events
@@ -1248,7 +541,7 @@ public final class RaftHost implements AutoCloseable {
     }
 
     void membersChanged(UUID lineage) {
-        forgetClient(lineage);
+        ratis.forgetClient(lineage);
         tell(e -> e.membersChanged(lineage));
     }
 
@@ -1284,120 +577,9 @@ public final class RaftHost implements AutoCloseable {
 
     // ------------------------------------------------------------------ Ratis
 
-    private RaftServer running() {
-        RaftServer started = server;
-        if (started == null) {
-            throw new IllegalStateException("the Raft server of " + self + " is not started");
-        }
-        return started;
-    }
-
     /** What Ratis has of a lineage; a test puts things into its log that no one may propose. */
     Optional<RaftServer.Division> division(UUID lineage) {
-        RaftServer started = server;
-        if (started == null) {
-            return Optional.empty();
-        }
-        for (RaftGroupId id : started.getGroupIds()) {
-            if (id.getUuid().equals(lineage)) {
-                try {
-                    return Optional.of(started.getDivision(id));
-                } catch (IOException e) {
-                    return Optional.empty();
-                }
-            }
-        }
-        return Optional.empty();
-    }
-
-    private RaftClient client(UUID lineage) throws SubmitException.Unavailable {
-        RaftClient known = clients.get(lineage);
-        if (known != null) {
-            return known;
-        }
-        RaftServer.Division division = division(lineage).orElseThrow(() -> notOpen(lineage));
-        List<RaftPeer> voters = new ArrayList<>(division.getRaftConf().getCurrentPeers());
-        if (voters.isEmpty()) {
-            throw new SubmitException.Unavailable(
-                    "Node " + nodeId + " knows no voter of lineage " + lineage + " yet.", null);
-        }
-        RaftPeerId leader = division.getInfo().getLeaderId();
-        RaftClient made =
-                RaftClient.newBuilder()
-                        .setProperties(properties)
-                        .setParameters(parameters)
-                        .setRaftGroup(RaftGroup.valueOf(RaftGroupId.valueOf(lineage), voters))
-                        .setLeaderId(leader)
-                        .setRetryPolicy(
-                                RetryPolicies.retryUpToMaximumCountWithFixedSleep(
-                                        (int)
-                                                Math.max(
-                                                        1,
-                                                        settings.submitTimeout().toMillis() / 200),
-                                        millis(Duration.ofMillis(200))))
-                        .build();
-        RaftClient raced = clients.putIfAbsent(lineage, made);
-        if (raced != null) {
-            closeQuietly(made);
-            return raced;
-        }
-        return made;
-    }
-
-    private void forgetClient(UUID lineage) {
-        RaftClient client = clients.remove(lineage);
-        if (client != null) {
-            callers.execute(() -> closeQuietly(client));
-        }
-    }
-
-    private static void closeQuietly(RaftClient client) {
-        try {
-            client.close();
-        } catch (IOException e) {
-            LOG.debug("closing a Raft client failed", e);
-        }
-    }
-
-    private static RaftClientReply requireSuccess(RaftClientReply reply) throws IOException {
-        if (reply.isSuccess()) {
-            return reply;
-        }
-        throw reply.getException();
-    }
-
-    private static RaftPeer peer(Member member) {
-        return RaftPeer.newBuilder()
-                .setId(member.memberId())
-                .setAddress(member.raft().toString())
-                .setPriority(member.priority())
-                .setStartupRole(
-                        member.voter()
-                                ? RaftProtos.RaftPeerRole.FOLLOWER
-                                : RaftProtos.RaftPeerRole.LISTENER)
-                .build();
-    }
-
-    private static Member member(RaftPeer peer, boolean voter) {
-        String id = peer.getId().toString();
-        int hash = id.indexOf('#');
-        int colon = peer.getAddress().lastIndexOf(':');
-        String host = peer.getAddress().substring(0, colon);
-        if (host.startsWith("[")) {
-            host = host.substring(1, host.length() - 1);
-        }
-        return new Member(
-                id.substring(0, hash),
-                UUID.fromString(id.substring(hash + 1)),
-                Endpoint.of(host, Integer.parseInt(peer.getAddress().substring(colon + 1))),
-                voter,
-                peer.getPriority());
-    }
-
-    static String nodeOf(RaftPeerId id) {
-        String text = id.toString();
-        int hash = text.indexOf('#');
-        return hash < 0 ? text : text.substring(0, hash);
+        return ratis.division(lineage);
     }
 
     private interface Call<T> {
@@ -1418,17 +600,6 @@ public final class RaftHost implements AutoCloseable {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
-        clients.keySet().forEach(this::forgetClient);
-        RaftServer started = server;
-        if (started != null) {
-            try {
-                if (started.getLifeCycleState() != LifeCycle.State.CLOSED) {
-                    started.close();
-                }
-            } catch (IOException e) {
-                LOG.warn("{}: closing the Raft server failed", self, e);
-            }
-        }
-        callers.shutdown();
+        ratis.close();
     }
 }

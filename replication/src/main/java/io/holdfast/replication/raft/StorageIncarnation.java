@@ -38,7 +38,7 @@ public final class StorageIncarnation {
                         e);
             }
         }
-        if (Files.isDirectory(folder.resolve(RaftHost.LINEAGES))) {
+        if (Files.isDirectory(folder.resolve(RaftFolder.LINEAGES))) {
             throw new IOException(
                     "The incarnation file "
                             + file

@@ -1,0 +1,176 @@
+package io.holdfast.replication.raft;
+
+import io.holdfast.agent.DurableFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * The files of one Raft server. {@link RaftHost} makes one change at a time.
+ *
+ * <pre>
+ * incarnation            see {@link StorageIncarnation}
+ * lineages/UUID          Ratis' files of one lineage
+ * specs/UUID[.created]   the members a lineage was opened with, for a restart before Ratis has logged them
+ * archive/UUID           closed lineages; nothing is ever deleted
+ * </pre>
+ */
+final class RaftFolder {
+    static final String LINEAGES = "lineages";
+    static final String ARCHIVE = "archive";
+    private static final String SPECS = "specs";
+
+    private final Path folder;
+    private final RaftSettings settings;
+
+    RaftFolder(Path folder, RaftSettings settings) {
+        this.folder = folder;
+        this.settings = settings;
+    }
+
+    /** Makes what is absent, and refuses a folder that Ratis must not start on. */
+    void prepare() throws IOException {
+        for (String name : List.of(LINEAGES, SPECS, ARCHIVE)) {
+            Files.createDirectories(folder.resolve(name));
+        }
+        DurableFile.syncFolder(folder);
+        refuseHollowLineages();
+        requireSpace();
+    }
+
+    /** Refuses a disk that is nearly full; Ratis would stop, too, in words that help nobody. */
+    private void requireSpace() throws IOException {
+        long free = Files.getFileStore(folder).getUsableSpace();
+        if (free < settings.freeSpaceMinBytes()) {
+            throw new IOException(
+                    "The disk below "
+                            + folder
+                            + " has "
+                            + free / 1_000_000
+                            + " MB free, and the cluster's record needs "
+                            + settings.freeSpaceMinBytes() / 1_000_000
+                            + " MB to go on. Free some, or make the disk larger, then start this node"
+                            + " again; nothing is lost");
+        }
+    }
+
+    /**
+     * Ratis formats a folder without {@code raft-meta}, silently. One without a log is what a crash
+     * leaves while a lineage is created, and is set aside; one with a log has lost something.
+     */
+    private void refuseHollowLineages() throws IOException {
+        try (Stream<Path> found = Files.list(folder.resolve(LINEAGES))) {
+            for (Path lineage : found.toList()) {
+                Path current = lineage.resolve("current");
+                if (Files.exists(current.resolve("raft-meta"))) {
+                    continue;
+                }
+                if (holdsFiles(current, "log_") || holdsFiles(lineage.resolve("sm"), "snapshot")) {
+                    throw new IOException(
+                            "Lineage folder "
+                                    + lineage
+                                    + " has lost its file current/raft-meta. Start this node with"
+                                    + " an empty Raft folder, as a new member.");
+                }
+                archive(lineage);
+            }
+        }
+    }
+
+    private static boolean holdsFiles(Path folder, String prefix) throws IOException {
+        if (!Files.isDirectory(folder)) {
+            return false;
+        }
+        try (Stream<Path> files = Files.list(folder)) {
+            return files.anyMatch(f -> f.getFileName().toString().startsWith(prefix));
+        }
+    }
+
+    /** The files that name the first members of a lineage, pending or created. */
+    List<Path> specs() throws IOException {
+        try (Stream<Path> files = Files.list(folder.resolve(SPECS))) {
+            return files.filter(f -> !f.getFileName().toString().endsWith(".tmp")).toList();
+        }
+    }
+
+    Path pendingSpec(UUID lineage) {
+        return folder.resolve(SPECS).resolve(lineage.toString());
+    }
+
+    Path createdSpec(UUID lineage) {
+        return folder.resolve(SPECS).resolve(lineage + ".created");
+    }
+
+    /** From now on the lineage's folder must be there at every start. */
+    void finishSpec(LineageSpec spec) throws IOException {
+        Path group = lineageFolder(spec.lineage());
+        for (Path path : List.of(group.resolve("current"), group, folder.resolve(LINEAGES))) {
+            DurableFile.syncFolder(path);
+        }
+        Path pending = pendingSpec(spec.lineage());
+        if (Files.exists(pending)) {
+            Files.move(pending, createdSpec(spec.lineage()), StandardCopyOption.ATOMIC_MOVE);
+            DurableFile.syncFolder(folder.resolve(SPECS));
+        }
+    }
+
+    /** Archives a lineage that Ratis has let go of. @return where it lies now; empty when there was none */
+    Optional<Path> retire(UUID lineage) throws IOException {
+        // First the specification: with it, a start would expect or create the folder.
+        boolean known = Files.deleteIfExists(pendingSpec(lineage));
+        if (Files.deleteIfExists(createdSpec(lineage)) || known) {
+            DurableFile.syncFolder(folder.resolve(SPECS));
+        }
+        Path group = lineageFolder(lineage);
+        return Files.isDirectory(group) ? Optional.of(archive(group)) : Optional.empty();
+    }
+
+    private Path archive(Path group) throws IOException {
+        Path archive = folder.resolve(ARCHIVE);
+        String name = group.getFileName().toString();
+        Path target = archive.resolve(name);
+        for (int n = 2; Files.exists(target); n++) {
+            target = archive.resolve(name + "." + n);
+        }
+        Files.move(group, target, StandardCopyOption.ATOMIC_MOVE);
+        DurableFile.syncFolder(archive);
+        DurableFile.syncFolder(folder.resolve(LINEAGES));
+        return target;
+    }
+
+    /**
+     * Brings back what was archived last of a lineage. Whoever has voted and acknowledged in it is that
+     * voter for good: without its log and its vote, what a majority has committed could be lost.
+     */
+    boolean unarchive(UUID lineage) throws IOException {
+        Path target = lineageFolder(lineage);
+        if (Files.exists(target)) {
+            return false;
+        }
+        Optional<Path> newest = Optional.empty();
+        Path archive = folder.resolve(ARCHIVE);
+        Path next = archive.resolve(lineage.toString());
+        for (int n = 2; Files.exists(next); n++) {
+            if (Files.exists(next.resolve("current").resolve("raft-meta"))) {
+                newest = Optional.of(next);
+            }
+            next = archive.resolve(lineage + "." + n);
+        }
+        if (newest.isEmpty()) {
+            return false;
+        }
+        Files.move(newest.get(), target, StandardCopyOption.ATOMIC_MOVE);
+        DurableFile.syncFolder(folder.resolve(LINEAGES));
+        DurableFile.syncFolder(archive);
+        return true;
+    }
+
+    Path lineageFolder(UUID lineage) {
+        return folder.resolve(LINEAGES).resolve(lineage.toString());
+    }
+}

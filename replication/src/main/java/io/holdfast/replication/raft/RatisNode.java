@@ -1,0 +1,442 @@
+package io.holdfast.replication.raft;
+
+import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.standard.Endpoint;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.ratis.client.RaftClient;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.proto.RaftProtos;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.GroupManagementRequest;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.SnapshotManagementRequest;
+import org.apache.ratis.retry.RetryPolicies;
+import org.apache.ratis.server.RaftConfiguration;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.StateMachine;
+import org.apache.ratis.util.LifeCycle;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Ratis at one node: its server, a client for each lineage, and what the server knows of leaders and
+ * members. Thread-safe. A method with the name of one of {@link RaftHost} is described there.
+ */
+final class RatisNode {
+    private static final long PAUSE_MILLIS = 50;
+    private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
+
+    private final String nodeId;
+    private final RaftPeerId self;
+    private final RaftSettings settings;
+    private final RaftProperties properties;
+    private final Parameters parameters;
+
+    /** Which node listens at an address: whose certificate must answer there. */
+    private final Map<String, String> dialled = new ConcurrentHashMap<>();
+
+    private final Map<UUID, RaftClient> clients = new ConcurrentHashMap<>();
+    private final AtomicLong calls = new AtomicLong();
+    private final ClientId clientId = ClientId.randomId();
+    private final ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor();
+    private volatile @Nullable RaftServer server;
+
+    RatisNode(
+            String nodeId,
+            RaftPeerId self,
+            Path folder,
+            Endpoint address,
+            TlsMaterial tls,
+            RaftSettings settings) {
+        this.nodeId = nodeId;
+        this.self = self;
+        this.settings = settings;
+        this.properties = RatisProperties.of(folder, address, settings);
+        this.parameters = parameters(tls);
+    }
+
+    private Parameters parameters(TlsMaterial tls) {
+        Parameters p = new Parameters();
+        GrpcTlsConfig config =
+                new GrpcTlsConfig(
+                        tls.keyManager(),
+                        tls.trustManager(
+                                tls.identity().role(),
+                                this::nodeAt,
+                                (_, _, message) -> LOG.warn("{}: {}", self, message)),
+                        true);
+        GrpcConfigKeys.TLS.setConf(p, config);
+        RevokedPeers revoked = new RevokedPeers(tls, config);
+        GrpcConfigKeys.Server.setServicesCustomizer(
+                p,
+                (builder, types) ->
+                        revoked.customize(builder.intercept(new Addressee(self)), types));
+        p.put(PromptGrpc.IDENTITY, tls, TlsMaterial.class);
+        return p;
+    }
+
+    /** The member that listens at an address; empty for one that this node has never heard of. */
+    private Optional<String> nodeAt(@Nullable String host, int port) {
+        String address = host + ":" + port;
+        if (!dialled.containsKey(address) && server != null) {
+            lineages().forEach(this::members); // after a start only Ratis knows them
+        }
+        return Optional.ofNullable(dialled.get(address));
+    }
+
+    /** A member as Ratis names it; notes whose certificate must answer at its address. */
+    RaftPeer remembered(Member member) {
+        dialled.put(member.raft().toString(), member.nodeId());
+        return peer(member);
+    }
+
+    // ------------------------------------------------------------------ the server
+
+    /** Starts the server with every group that its folder holds. */
+    RaftServer start(StateMachine.Registry machines) throws IOException {
+        requireFreeAddress();
+        RaftServer started =
+                RaftServer.newBuilder()
+                        .setServerId(self)
+                        .setOption(RaftStorage.StartupOption.RECOVER)
+                        .setProperties(properties)
+                        .setParameters(parameters)
+                        .setStateMachineRegistry(machines)
+                        .build();
+        server = started;
+        started.start();
+        return started;
+    }
+
+    /** Ratis ends the process, without a word to us, when it cannot listen. */
+    private void requireFreeAddress() throws IOException {
+        String host = GrpcConfigKeys.Server.host(properties);
+        int port = GrpcConfigKeys.Server.port(properties);
+        try (ServerSocket probe = new ServerSocket()) {
+            probe.setReuseAddress(true);
+            probe.bind(new InetSocketAddress(host, port));
+        } catch (IOException e) {
+            throw new IOException(
+                    "Cannot listen at "
+                            + Endpoint.of(host, port)
+                            + " for Raft: "
+                            + e.getMessage()
+                            + ". Free the port, or configure another address.",
+                    e);
+        }
+    }
+
+    private RaftServer running() {
+        RaftServer started = server;
+        if (started == null) {
+            throw new IllegalStateException("the Raft server of " + self + " is not started");
+        }
+        return started;
+    }
+
+    String nodeId() {
+        return nodeId;
+    }
+
+    RaftPeerId self() {
+        return self;
+    }
+
+    Endpoint address() {
+        return Endpoint.of(
+                GrpcConfigKeys.Server.host(properties), GrpcConfigKeys.Server.port(properties));
+    }
+
+    /** Adds the group of a lineage: {@code fresh} with an empty log, else with the log in its folder. */
+    void addGroup(LineageSpec spec, boolean fresh) throws IOException {
+        RaftGroupId id = RaftGroupId.valueOf(spec.lineage());
+        RaftGroup group =
+                RaftGroup.valueOf(id, spec.members().stream().map(this::remembered).toList());
+        requireSuccess(
+                running()
+                        .groupManagement(
+                                GroupManagementRequest.newAdd(
+                                        clientId, self, calls.incrementAndGet(), group, fresh)));
+    }
+
+    /** Stops the group of a lineage, and leaves its folder where it is. */
+    void removeGroup(UUID lineage) throws IOException {
+        requireSuccess(
+                running()
+                        .groupManagement(
+                                GroupManagementRequest.newRemove(
+                                        clientId,
+                                        self,
+                                        calls.incrementAndGet(),
+                                        RaftGroupId.valueOf(lineage),
+                                        false,
+                                        false)));
+    }
+
+    long takeSnapshot(UUID lineage) throws IOException {
+        return requireSuccess(
+                        running()
+                                .snapshotManagement(
+                                        SnapshotManagementRequest.newCreate(
+                                                clientId,
+                                                self,
+                                                RaftGroupId.valueOf(lineage),
+                                                calls.incrementAndGet(),
+                                                settings.submitTimeout().toMillis(),
+                                                1)))
+                .getLogIndex();
+    }
+
+    /** Closes the clients and stops the server. */
+    void close() {
+        clients.keySet().forEach(this::forgetClient);
+        RaftServer started = server;
+        if (started != null) {
+            try {
+                if (started.getLifeCycleState() != LifeCycle.State.CLOSED) {
+                    started.close();
+                }
+            } catch (IOException e) {
+                LOG.warn("{}: closing the Raft server failed", self, e);
+            }
+        }
+        callers.shutdown();
+    }
+
+    // ------------------------------------------------------------------ what the server knows
+
+    List<UUID> lineages() {
+        List<UUID> ids = new ArrayList<>();
+        running().getGroupIds().forEach(id -> ids.add(id.getUuid()));
+        ids.sort(Comparator.naturalOrder());
+        return ids;
+    }
+
+    boolean isOpen(UUID lineage) {
+        return lineages().contains(lineage);
+    }
+
+    Optional<RaftServer.Division> division(UUID lineage) {
+        RaftServer started = server;
+        if (started == null) {
+            return Optional.empty();
+        }
+        for (RaftGroupId id : started.getGroupIds()) {
+            if (id.getUuid().equals(lineage)) {
+                try {
+                    return Optional.of(started.getDivision(id));
+                } catch (IOException e) {
+                    return Optional.empty();
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    boolean isLeader(UUID lineage) {
+        return division(lineage).filter(d -> d.getInfo().isLeaderReady()).isPresent();
+    }
+
+    Optional<String> leader(UUID lineage) {
+        return division(lineage)
+                .flatMap(d -> Optional.ofNullable(d.getInfo().getLeaderId()))
+                .map(RatisNode::nodeOf);
+    }
+
+    long term(UUID lineage) {
+        return division(lineage).map(d -> d.getInfo().getCurrentTerm()).orElse(0L);
+    }
+
+    List<Member> members(UUID lineage) {
+        return division(lineage)
+                .map(d -> {
+                    RaftConfiguration conf = d.getRaftConf();
+                    List<Member> members = new ArrayList<>();
+                    conf.getCurrentPeers().forEach(p -> members.add(member(p, true)));
+                    conf.getCurrentPeers(RaftProtos.RaftPeerRole.LISTENER)
+                            .forEach(p -> members.add(member(p, false)));
+                    members.sort(Comparator.comparing(Member::nodeId));
+                    members.forEach(m -> dialled.put(m.raft().toString(), m.nodeId()));
+                    return members;
+                })
+                .orElse(List.of());
+    }
+
+    SubmitException.Unavailable notOpen(UUID lineage) {
+        return new SubmitException.Unavailable(
+                "Lineage " + lineage + " is not open at node " + nodeId + ".", null);
+    }
+
+    private static RaftPeer peer(Member member) {
+        return RaftPeer.newBuilder()
+                .setId(member.memberId())
+                .setAddress(member.raft().toString())
+                .setPriority(member.priority())
+                .setStartupRole(
+                        member.voter()
+                                ? RaftProtos.RaftPeerRole.FOLLOWER
+                                : RaftProtos.RaftPeerRole.LISTENER)
+                .build();
+    }
+
+    private static Member member(RaftPeer peer, boolean voter) {
+        String id = peer.getId().toString();
+        int hash = id.indexOf('#');
+        int colon = peer.getAddress().lastIndexOf(':');
+        String host = peer.getAddress().substring(0, colon);
+        if (host.startsWith("[")) {
+            host = host.substring(1, host.length() - 1);
+        }
+        return new Member(
+                id.substring(0, hash),
+                UUID.fromString(id.substring(hash + 1)),
+                Endpoint.of(host, Integer.parseInt(peer.getAddress().substring(colon + 1))),
+                voter,
+                peer.getPriority());
+    }
+
+    static String nodeOf(RaftPeerId id) {
+        String text = id.toString();
+        int hash = text.indexOf('#');
+        return hash < 0 ? text : text.substring(0, hash);
+    }
+
+    // ------------------------------------------------------------------ calls
+
+    RaftClientRequest request(UUID lineage, Message message, RaftClientRequest.Type type) {
+        return RaftClientRequest.newBuilder()
+                .setClientId(clientId)
+                .setServerId(self)
+                .setGroupId(RaftGroupId.valueOf(lineage))
+                .setCallId(calls.incrementAndGet())
+                .setMessage(message)
+                .setType(type)
+                .build();
+    }
+
+    /** Asks this node's own server, and waits for the submit timeout at most. */
+    RaftClientReply ask(RaftClientRequest request) throws IOException {
+        CompletableFuture<RaftClientReply> reply = running().submitClientRequestAsync(request);
+        try {
+            return reply.get(settings.submitTimeout().toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while waiting for Raft", e);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
+        } catch (TimeoutException e) {
+            throw new IOException("no answer of the Raft log", e);
+        }
+    }
+
+    /** The client that finds the leader of a lineage, wherever that is; made at first use. */
+    RaftClient client(UUID lineage) throws SubmitException.Unavailable {
+        RaftClient known = clients.get(lineage);
+        if (known != null) {
+            return known;
+        }
+        RaftServer.Division division = division(lineage).orElseThrow(() -> notOpen(lineage));
+        List<RaftPeer> voters = new ArrayList<>(division.getRaftConf().getCurrentPeers());
+        if (voters.isEmpty()) {
+            throw new SubmitException.Unavailable(
+                    "Node " + nodeId + " knows no voter of lineage " + lineage + " yet.", null);
+        }
+        RaftPeerId leader = division.getInfo().getLeaderId();
+        RaftClient made =
+                RaftClient.newBuilder()
+                        .setProperties(properties)
+                        .setParameters(parameters)
+                        .setRaftGroup(RaftGroup.valueOf(RaftGroupId.valueOf(lineage), voters))
+                        .setLeaderId(leader)
+                        .setRetryPolicy(
+                                RetryPolicies.retryUpToMaximumCountWithFixedSleep(
+                                        (int)
+                                                Math.max(
+                                                        1,
+                                                        settings.submitTimeout().toMillis() / 200),
+                                        RatisProperties.millis(Duration.ofMillis(200))))
+                        .build();
+        RaftClient raced = clients.putIfAbsent(lineage, made);
+        if (raced != null) {
+            closeQuietly(made);
+            return raced;
+        }
+        return made;
+    }
+
+    void forgetClient(UUID lineage) {
+        RaftClient client = clients.remove(lineage);
+        if (client != null) {
+            callers.execute(() -> closeQuietly(client));
+        }
+    }
+
+    /** Forgets a client that is closed already, unless a newer one has taken its place. */
+    void forgetClosed(UUID lineage, RaftClient client) {
+        clients.remove(lineage, client);
+    }
+
+    private static void closeQuietly(RaftClient client) {
+        try {
+            client.close();
+        } catch (IOException e) {
+            LOG.debug("closing a Raft client failed", e);
+        }
+    }
+
+    /** Runs calls that block, each on a thread of its own. */
+    Executor callers() {
+        return callers;
+    }
+
+    /** How often something may be tried within the submit timeout. */
+    int attempts() {
+        return (int) Math.max(1, settings.submitTimeout().toMillis() / PAUSE_MILLIS);
+    }
+
+    static void pause() throws IOException {
+        try {
+            Thread.sleep(PAUSE_MILLIS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while waiting for a leader", e);
+        }
+    }
+
+    static RaftClientReply requireSuccess(RaftClientReply reply) throws IOException {
+        if (reply.isSuccess()) {
+            return reply;
+        }
+        throw reply.getException();
+    }
+}
