@@ -1,6 +1,6 @@
 package io.holdfast.agent;
 
-import io.holdfast.agent.files.JobMonitor;
+import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.proto.v1.CancelRequest;
 import io.holdfast.agent.proto.v1.JobEvent;
 import io.holdfast.agent.proto.v1.LogLine;

@@ -1,7 +1,7 @@
 package io.holdfast.agent;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.holdfast.agent.files.JobMonitor;
+import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.Outcome;

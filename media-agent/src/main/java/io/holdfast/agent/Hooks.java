@@ -1,6 +1,6 @@
 package io.holdfast.agent;
 
-import io.holdfast.agent.files.JobMonitor;
+import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.standard.BackupRules;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -4,10 +4,10 @@ import io.grpc.Channel;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.epoch.EpochGuard;
-import io.holdfast.agent.files.BackupJob;
 import io.holdfast.agent.files.ListJob;
-import io.holdfast.agent.files.PieceKey;
-import io.holdfast.agent.files.RemoteStorage;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.piece.RemoteStorage;
 import io.holdfast.agent.proto.v1.AcknowledgeReply;
 import io.holdfast.agent.proto.v1.AcknowledgeRequest;
 import io.holdfast.agent.proto.v1.CancelReply;
@@ -345,7 +345,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                             && refused.code() != ErrorDetail.Code.CORRUPT
                             && refused.code() != ErrorDetail.Code.NOT_FOUND ->
                     outcome.setState(Outcome.State.REFUSED);
-            case BackupJob.Failed failed -> outcome.setState(Outcome.State.FAILED);
+            case JobFailed failed -> outcome.setState(Outcome.State.FAILED);
             case IOException failed -> outcome.setState(Outcome.State.FAILED);
             default -> {
                 log.error("job {} failed", job.id(), thrown);
@@ -480,7 +480,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                     Errors.status(ErrorDetail.Code.UNAVAILABLE, message(unknown), "", null);
             case ListJob.NotFound notFound ->
                     Errors.status(ErrorDetail.Code.NOT_FOUND, message(notFound), "", null);
-            case BackupJob.Failed failed -> Errors.refused(message(failed), "");
+            case JobFailed failed -> Errors.refused(message(failed), "");
             case StoreException store -> store;
             default -> e;
         };

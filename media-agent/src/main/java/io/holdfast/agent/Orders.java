@@ -2,12 +2,12 @@ package io.holdfast.agent;
 
 import io.holdfast.agent.files.BackupJob;
 import io.holdfast.agent.files.FileScanner;
-import io.holdfast.agent.files.JobStorage;
-import io.holdfast.agent.files.Pace;
-import io.holdfast.agent.files.PieceKey;
-import io.holdfast.agent.files.RemoteStorage;
 import io.holdfast.agent.files.RestoreJob;
 import io.holdfast.agent.files.RestorePreview;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.Pace;
+import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.piece.RemoteStorage;
 import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.agent.proto.v1.Grant;
 import io.holdfast.agent.proto.v1.JobOrder;

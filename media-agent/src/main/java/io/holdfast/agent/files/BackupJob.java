@@ -1,5 +1,9 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.Threads;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Chunker;
 import io.holdfast.chunk.ClientKeys;
@@ -154,15 +158,6 @@ public final class BackupJob {
             List<String> halfRestored,
             UUID incarnation) {}
 
-    /** The job cannot be done; the message says what, to which thing, what next. */
-    public static final class Failed extends IOException {
-        private static final long serialVersionUID = 1;
-
-        Failed(String message) {
-            super(message);
-        }
-    }
-
     /** Lets a test act between two steps. */
     interface Hook {
         Hook NONE = path -> {};
@@ -216,7 +211,7 @@ public final class BackupJob {
     /**
      * Does it, in the calling thread and {@code workers - 1} more.
      *
-     * @throws Failed when the source is not there or cannot be read
+     * @throws JobFailed when the source is not there or cannot be read
      * @throws CancellationException when the monitor was told to cancel
      * @throws IOException when the storage failed; nothing was committed, or, when the answer to the
      *     commit was lost, perhaps it was
@@ -247,7 +242,7 @@ public final class BackupJob {
             }
             log.warn("job {}: the storage lacks chunks; pass {}", spec.job(), pass + 1);
         }
-        throw new Failed(
+        throw new JobFailed(
                 "The storage still lacks chunks of piece "
                         + spec.record().piece()
                         + " after "
@@ -293,13 +288,13 @@ public final class BackupJob {
             scanner.stat(Posix.AT_FDCWD, PathBytes.of(real));
             return real;
         } catch (NoSuchFileException e) {
-            throw new Failed(
+            throw new JobFailed(
                     "Source "
                             + PathBytes.text(spec.source())
                             + " does not exist on this system; nothing was backed up. Correct the"
                             + " client's source path, or mount what should be there");
         } catch (AccessDeniedException e) {
-            throw new Failed(
+            throw new JobFailed(
                     "Source "
                             + PathBytes.text(spec.source())
                             + " may not be read by this agent; nothing was backed up. Run the agent"
@@ -482,7 +477,7 @@ public final class BackupJob {
 
         Optional<Result> run() throws IOException {
             monitor.phase("send");
-            monitor.leftOut.reset();
+            monitor.forgetLeftOut();
             List<Worker> workers = new ArrayList<>();
             byte[] path = PathBytes.of(source);
             FileScanner.Stat stat = scanner.stat(Posix.AT_FDCWD, path);
@@ -514,7 +509,7 @@ public final class BackupJob {
                 Worker last = workers.getFirst();
                 ManifestEntry entry = top;
                 if (entry == null) {
-                    throw new Failed(
+                    throw new JobFailed(
                             "Source " + source + " could not be read; nothing was backed up");
                 }
                 Reference root = last.manifest.root(entry);
@@ -553,7 +548,7 @@ public final class BackupJob {
                         flags,
                         0);
             } catch (Posix.Failure e) {
-                throw new Failed(
+                throw new JobFailed(
                         "Source "
                                 + source
                                 + " cannot be read ("
@@ -618,7 +613,7 @@ public final class BackupJob {
                 return;
             }
             if (stat.type() != ManifestEntry.Type.FILE) {
-                throw new Failed(
+                throw new JobFailed(
                         "Source " + source + " is neither a folder nor a file; back up its folder");
             }
             // A single file: a folder that is not written, of which only its entry is kept.
@@ -644,17 +639,9 @@ public final class BackupJob {
             }
             loop(workers.getFirst());
             for (Thread thread : threads) {
-                joinUninterruptibly(thread);
+                Threads.join(thread);
             }
-            Throwable failed = failure;
-            switch (failed) {
-                case null -> {}
-                case CancellationException e -> throw e;
-                case IOException e -> throw e;
-                case RuntimeException e -> throw e;
-                case Error e -> throw e;
-                default -> throw new IllegalStateException(failed);
-            }
+            Threads.rethrow(failure);
         }
 
         private void loop(Worker worker) {
@@ -717,7 +704,7 @@ public final class BackupJob {
 
         private void count(Folder folder, byte[] name) {
             fileCount.increment();
-            monitor.files.increment();
+            monitor.countFile();
             int source = sourceOf(folder, name);
             if (source >= 0) {
                 sourceFiles.get(source).increment();
@@ -783,14 +770,14 @@ public final class BackupJob {
                     found = scanner.list(open(path), path);
                 } catch (NoSuchFileException e) {
                     if (folder.parent == null) {
-                        throw new Failed("Source " + source + " vanished during the backup");
+                        throw new JobFailed("Source " + source + " vanished during the backup");
                     }
                     monitor.warning(path, "vanished before it was read");
                     completed(folder.parent);
                     return;
                 } catch (FileSystemException | Posix.Failure e) {
                     if (folder.parent == null) {
-                        throw new Failed(
+                        throw new JobFailed(
                                 "Source "
                                         + source
                                         + " cannot be read ("
@@ -1004,7 +991,7 @@ public final class BackupJob {
                         sourceBytes.add(stat.size());
                     }
                     unchangedCount.increment();
-                    monitor.unchanged.increment();
+                    monitor.countUnchanged();
                     file(folder, name, name, inode == null ? 0 : inode.number, content);
                     return;
                 }
@@ -1172,7 +1159,7 @@ public final class BackupJob {
                 if (file.stat().size() < small.length || in.expected() < small.length) {
                     int size = in.readNBytes(small, 0, small.length);
                     if (size < small.length) {
-                        monitor.bytesRead.add(size);
+                        monitor.countRead(size);
                         if (size > 0) {
                             chunks.add(sink.data(small, 0, size, before));
                         }
@@ -1271,7 +1258,7 @@ public final class BackupJob {
             monitor.checkCancelled();
             int count = super.read(into, offset, length);
             if (count > 0) {
-                monitor.bytesRead.add(count);
+                monitor.countRead(count);
             }
             return count;
         }
@@ -1289,20 +1276,5 @@ public final class BackupJob {
         }
         String message = e.getMessage();
         return message == null ? e.getClass().getSimpleName() : message;
-    }
-
-    static void joinUninterruptibly(Thread thread) {
-        boolean interrupted = false;
-        while (true) {
-            try {
-                thread.join();
-                break;
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

@@ -1,5 +1,7 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Sealer;
@@ -221,8 +223,7 @@ final class ChunkSink implements AutoCloseable {
                 job.monitor.checkCancelled();
                 Waiting chunk = chunks.get(i);
                 job.storage.put(chunk.frame());
-                job.monitor.bytesNew.add(chunk.plainBytes());
-                job.monitor.bytesStored.add(chunk.frame().length);
+                job.monitor.countSent(chunk.plainBytes(), chunk.frame().length);
             }
             if (!missing.isEmpty()) {
                 job.storage.flush();

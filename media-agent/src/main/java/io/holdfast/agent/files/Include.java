@@ -1,5 +1,8 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.PathText;
+import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -28,7 +31,7 @@ final class Include {
             throws IOException {
         List<byte[]> wanted = new ArrayList<>();
         for (String path : include) {
-            List<byte[]> readings = PathBytes.readings(path.replaceAll("^/+|/+$", ""));
+            List<byte[]> readings = PathText.readings(path.replaceAll("^/+|/+$", ""));
             byte[] meant = readings.getFirst();
             if (readings.size() > 1 && piece.steps(top, meant).isEmpty()) {
                 meant = readings.getLast();

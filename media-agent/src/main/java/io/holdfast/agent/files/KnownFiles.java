@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.chunk.ChunkId;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

@@ -2,6 +2,10 @@ package io.holdfast.agent.files;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PathText;
+import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.ListEntry;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry;
@@ -51,7 +55,7 @@ public final class ListJob {
     /**
      * Lists a folder's entries, or the one file that {@code path} names.
      *
-     * @param path below the piece's root, see {@link PathBytes#readings}; empty for the root
+     * @param path below the piece's root, see {@link PathText#readings}; empty for the root
      * @param recursive whether what is in folders below is listed too
      * @throws NotFound when there is no such path
      */
@@ -99,7 +103,7 @@ public final class ListJob {
 
     private static List<ManifestEntry> find(PieceReader piece, ManifestEntry root, String path)
             throws IOException {
-        for (byte[] reading : PathBytes.readings(path)) {
+        for (byte[] reading : PathText.readings(path)) {
             Optional<List<ManifestEntry>> found = piece.steps(root, reading);
             if (found.isPresent()) {
                 return found.get();

@@ -1,5 +1,8 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.Threads;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.ManifestEntry;
@@ -231,7 +234,7 @@ final class PartPieces {
         return () -> {
             ended.countDown();
             // A save under way is let end: an interrupted one would cost the session.
-            BackupJob.joinUninterruptibly(thread);
+            Threads.join(thread);
         };
     }
 

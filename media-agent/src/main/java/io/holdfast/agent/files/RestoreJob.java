@@ -1,5 +1,10 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
@@ -264,7 +269,7 @@ public final class RestoreJob {
     /**
      * Does it.
      *
-     * @throws BackupJob.Failed when the target cannot be used or the key does not fit; nothing was
+     * @throws JobFailed when the target cannot be used or the key does not fit; nothing was
      *     written
      * @throws CancellationException when the monitor was told to cancel; what was written stays
      * @throws IOException when the storage failed, or the target is full; what was written stays
@@ -275,7 +280,7 @@ public final class RestoreJob {
         try (PieceReader piece = PieceReader.open(storage, key, spec.pieceHeader())) {
             UUID found = piece.header().record().piece();
             if (!found.equals(spec.piece())) {
-                throw new BackupJob.Failed(
+                throw new JobFailed(
                         "Header "
                                 + spec.pieceHeader()
                                 + " is that of piece "
@@ -296,9 +301,9 @@ public final class RestoreJob {
         }
         long first = firstByteNanos.get();
         return new Result(
-                monitor.files.sum(),
-                monitor.bytesRead.sum(),
-                monitor.unchanged.sum(),
+                monitor.files(),
+                monitor.bytesRead(),
+                monitor.unchanged(),
                 monitor.errors(),
                 monitor.warnings(),
                 first < 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(first));
@@ -313,7 +318,7 @@ public final class RestoreJob {
     }
 
     /** What is said of a target that cannot be opened. */
-    static BackupJob.Failed unusable(Spec spec, Posix.Failure e) {
+    static JobFailed unusable(Spec spec, Posix.Failure e) {
         String why =
                 switch (e.errno()) {
                     case Posix.ENOTDIR, Posix.ELOOP ->
@@ -324,7 +329,7 @@ public final class RestoreJob {
                                     + " agent as a user who may";
                     default -> " cannot be used: " + e.getMessage() + "; nothing was restored";
                 };
-        return new BackupJob.Failed("Target " + text(spec.target()) + why);
+        return new JobFailed("Target " + text(spec.target()) + why);
     }
 
     /** The name that a piece of a single file gets below the target: its own. */
@@ -337,7 +342,7 @@ public final class RestoreJob {
     static boolean checkEmpty(int target, Spec spec) throws IOException {
         boolean empty = Posix.list(target, spec.target()).isEmpty();
         if (!empty && spec.overwrite() == Overwrite.REFUSE) {
-            throw new BackupJob.Failed(
+            throw new JobFailed(
                     "Target "
                             + text(spec.target())
                             + " is not empty; nothing was restored. Name an empty folder, or say"
@@ -608,7 +613,7 @@ public final class RestoreJob {
             try {
                 if (spec.overwrite() != Overwrite.REFUSE
                         && Existing.stays(spec.overwrite(), entry, at, folders, firstNames)) {
-                    monitor.unchanged.increment();
+                    monitor.countUnchanged();
                     return;
                 }
             } catch (Posix.Failure e) {
@@ -658,7 +663,7 @@ public final class RestoreJob {
                     TargetFolders.discard(place, false);
                     throw e;
                 }
-                monitor.files.increment();
+                monitor.countFile();
             } catch (Posix.Failure e) {
                 failed(entry);
                 boolean privileged =
@@ -776,7 +781,7 @@ public final class RestoreJob {
                         } else {
                             Posix.linkat(source, TargetFolders.last(first), folder, name);
                         }
-                        monitor.files.increment();
+                        monitor.countFile();
                     } catch (Posix.Failure e) {
                         monitor.error(link.path(), "hard link not restored: " + e.getMessage());
                     }
@@ -880,7 +885,7 @@ public final class RestoreJob {
                 && failedInodes.add(entry.hardlink())
                 && failedInodes.size() > MAX_FAILED) {
             fail(
-                    new BackupJob.Failed(
+                    new JobFailed(
                             "More than "
                                     + MAX_FAILED
                                     + " files with hard links could not be restored; the job's log"
@@ -1164,7 +1169,7 @@ public final class RestoreJob {
                 }
             } catch (IOException e) {
                 if (String.valueOf(e.getMessage()).contains("No space left")) {
-                    throw new BackupJob.Failed(
+                    throw new JobFailed(
                             "The target is full at "
                                     + PathBytes.text(file.path())
                                     + "; what was restored stays. Free space, then restore again");
@@ -1209,7 +1214,7 @@ public final class RestoreJob {
             boolean hole = to - from >= HOLE_BYTES && isZero(plain, from, to);
             at.endsInHole = hole;
             at.dataBytes += to - from;
-            monitor.bytesRead.add(to - from);
+            monitor.countRead(to - from);
             while (from < to) {
                 int length = (int) Math.min(to - from, at.untilHole());
                 ByteBuffer buffer = ByteBuffer.wrap(plain, from, length);
@@ -1255,7 +1260,7 @@ public final class RestoreJob {
                     FileScanner.Stat now = Existing.at(folders, file.path());
                     if (now != null && Existing.stays(Overwrite.OLDER, entry, now)) {
                         failed(entry); // nothing may become a link to it
-                        monitor.unchanged.increment();
+                        monitor.countUnchanged();
                         abandon();
                         return;
                     }
@@ -1263,7 +1268,7 @@ public final class RestoreJob {
                 folders.publish(at.place, file.path(), spec.overwrite().replaces(), false);
                 Posix.close(at.fd);
                 open = null;
-                monitor.files.increment();
+                monitor.countFile();
             } catch (IOException e) {
                 drop(file, "not restored: " + BackupJob.reason(e));
             }

@@ -1,5 +1,10 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -61,7 +66,7 @@ public final class RestorePreview {
     /**
      * Looks.
      *
-     * @throws BackupJob.Failed when the restore would be refused
+     * @throws JobFailed when the restore would be refused
      * @throws java.util.concurrent.CancellationException when the monitor was told to cancel
      */
     public Result run() throws IOException {
@@ -132,7 +137,7 @@ public final class RestorePreview {
                     } else if (wanted || include.leadsTo(at.bytes())) {
                         if (at.depth() > RestoreJob.MAX_DEPTH
                                 || kilobytes >= RestoreJob.MAX_WAITING) {
-                            throw new BackupJob.Failed(
+                            throw new JobFailed(
                                     "The piece has too many folders in "
                                             + PathBytes.text(folder.at().bytes())
                                             + " to look at; name a path with --include");
@@ -178,7 +183,7 @@ public final class RestorePreview {
         }
         if (there != null && Existing.stays(spec.overwrite(), entry, at, there, firstNames)) {
             kept++;
-            monitor.unchanged.increment();
+            monitor.countUnchanged();
             return;
         }
         boolean isLink = entry.hardlink() != 0 && firstNames.before(entry.hardlink(), at) != null;
@@ -192,7 +197,7 @@ public final class RestorePreview {
             replaced++;
             monitor.info(at.bytes(), "would be replaced");
         }
-        monitor.files.increment();
+        monitor.countFile();
         bytes += isLink ? 0 : entry.dataBytes();
     }
 }

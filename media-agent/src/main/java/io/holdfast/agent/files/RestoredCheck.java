@@ -1,5 +1,8 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Chunker;
 import io.holdfast.chunk.ClientKeys;

@@ -1,5 +1,8 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.PathText;
+import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -11,18 +14,18 @@ import java.util.List;
  * @param top stands for the target
  */
 record Start(ManifestEntry top, Include include) {
-    /** @throws BackupJob.Failed when the piece does not have the place, or what is wanted lies elsewhere */
+    /** @throws JobFailed when the piece does not have the place, or what is wanted lies elsewhere */
     static Start of(PieceReader piece, RestoreJob.Spec spec) throws IOException {
         ManifestEntry root = piece.root();
         if (spec.from().isEmpty()) {
             return new Start(root, new Include(spec.include(), piece, root));
         }
         List<ManifestEntry> steps = List.of();
-        for (byte[] path : PathBytes.readings(spec.from())) {
+        for (byte[] path : PathText.readings(spec.from())) {
             steps = steps.isEmpty() ? piece.steps(root, path).orElse(List.of()) : steps;
         }
         if (steps.isEmpty()) {
-            throw new BackupJob.Failed(
+            throw new JobFailed(
                     spec.from()
                             + " is not in the piece; nothing was restored. See what is, with:"
                             + " holdfast ls PIECE, and which backups have it: holdfast versions"
@@ -37,15 +40,14 @@ record Start(ManifestEntry top, Include include) {
         return new Start(folder, new Include(List.of(last.name())));
     }
 
-    private static List<String> below(RestoreJob.Spec spec) throws BackupJob.Failed {
+    private static List<String> below(RestoreJob.Spec spec) throws JobFailed {
         List<String> below = new ArrayList<>();
         for (String path : spec.include()) {
             if (path.equals(spec.from())) {
                 return List.of();
             }
             if (!path.startsWith(spec.from() + "/")) {
-                throw new BackupJob.Failed(
-                        path + " is not in " + spec.from() + "; nothing was restored");
+                throw new JobFailed(path + " is not in " + spec.from() + "; nothing was restored");
             }
             below.add(path.substring(spec.from().length() + 1));
         }

@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -51,7 +52,7 @@ final class TargetFolders extends OpenFolders {
      * @param path absolute
      * @param makes whether what is missing is made; else that fails with ENOENT
      * @return its descriptor; the caller closes it
-     * @throws BackupJob.Failed when somebody else's symlink is on the way
+     * @throws JobFailed when somebody else's symlink is on the way
      */
     static int openTarget(byte[] path, boolean makes) throws IOException {
         int user = Posix.user();
@@ -65,7 +66,7 @@ final class TargetFolders extends OpenFolders {
                 FileScanner.Stat stat = makes ? statOrMake(at, name) : Posix.stat(at, name);
                 if (stat.type() == ManifestEntry.Type.SYMLINK) {
                     if (stat.uid() != 0 && stat.uid() != user || ++links > MOST_LINKS) {
-                        throw new BackupJob.Failed(
+                        throw new JobFailed(
                                 "Target "
                                         + PathBytes.text(path)
                                         + " leads through the symlink "

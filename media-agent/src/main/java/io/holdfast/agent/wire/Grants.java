@@ -2,7 +2,7 @@ package io.holdfast.agent.wire;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.holdfast.agent.files.PieceKey;
+import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.proto.v1.Grant;
 import io.holdfast.agent.proto.v1.GrantSlots;
 import io.holdfast.agent.tls.PeerIdentity;

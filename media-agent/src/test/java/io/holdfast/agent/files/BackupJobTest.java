@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.TestTree;
 import io.holdfast.agent.TreeDigest;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.PieceHeader;
@@ -156,7 +159,7 @@ class BackupJobTest {
     void aSourceThatMayNotBeReadFailsInWords() throws Exception {
         forbid(source.resolve("a"));
         assertThatThrownBy(() -> unprivileged(source.resolve("a")))
-                .isInstanceOf(BackupJob.Failed.class)
+                .isInstanceOf(JobFailed.class)
                 .hasMessage(
                         "Source "
                                 + source.resolve("a")
@@ -164,13 +167,13 @@ class BackupJobTest {
         assertThat(jobs.log).containsExactly("WARNING : " + LEFT_OUT);
         forbid(source);
         assertThatThrownBy(() -> unprivileged(source))
-                .isInstanceOf(BackupJob.Failed.class)
+                .isInstanceOf(JobFailed.class)
                 .hasMessage(
                         "Source "
                                 + source
                                 + " cannot be read (permission denied); nothing was backed up");
         assertThatThrownBy(() -> unprivileged(source.resolve("below")))
-                .isInstanceOf(BackupJob.Failed.class)
+                .isInstanceOf(JobFailed.class)
                 .hasMessage(
                         "Source "
                                 + source.resolve("below")
@@ -393,7 +396,7 @@ class BackupJobTest {
     @Test
     void aMissingSourceFailsInWords() {
         assertThatThrownBy(() -> jobs.backup(dir.resolve("no"), false, BackupJob.Hook.NONE))
-                .isInstanceOf(BackupJob.Failed.class)
+                .isInstanceOf(JobFailed.class)
                 .hasMessageContaining("does not exist on this system")
                 .hasMessageContaining("/no");
     }

@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.storage.FrameSink;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientView;

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.holdfast.agent.TestTree;
 import io.holdfast.agent.TreeDigest;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.Timestamp;
 import java.io.IOException;
@@ -202,7 +204,7 @@ class LinuxAttributesTest {
         }
         BackupJob.Result backup = jobs.backup(source, false, BackupJob.Hook.NONE);
         assertThat(backup.sourceBytes()).isEqualTo((5L << 30) + (1L << 40));
-        assertThat(jobs.monitor.bytesRead.sum()).isLessThan(1 << 20);
+        assertThat(jobs.monitor.bytesRead()).isLessThan(1 << 20);
         restore(backup, false);
         assertThat(stat(target.resolve("image")).blocks()).isLessThan(1000);
         assertThat(Files.size(target.resolve("nothing"))).isEqualTo(1L << 40);
@@ -370,7 +372,7 @@ class LinuxAttributesTest {
         Files.createSymbolicLink(target, outside);
         Files.setAttribute(target, "unix:uid", NOBODY, LinkOption.NOFOLLOW_LINKS);
         assertThatThrownBy(() -> jobs.restore(backup.pieceHeader(), target.resolve("below"), false))
-                .isInstanceOf(BackupJob.Failed.class)
+                .isInstanceOf(JobFailed.class)
                 .hasMessageContaining("leads through the symlink target of user 65534");
         assertThat(outside).isEmptyDirectory();
         Files.setAttribute(target, "unix:uid", 0, LinkOption.NOFOLLOW_LINKS);

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.TestTree;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
@@ -327,7 +330,7 @@ class RestoreJobTest {
         Thread canceller =
                 Thread.ofVirtual()
                         .start(() -> {
-                            while (monitor.files.sum() < RestoreJob.SETTLE_AFTER / 4) {
+                            while (monitor.files() < RestoreJob.SETTLE_AFTER / 4) {
                                 Thread.onSpinWait();
                                 Thread.yield();
                             }
@@ -354,7 +357,7 @@ class RestoreJobTest {
         assertThatThrownBy(() ->
                         new RestoreJob(spec, found -> found.open(jobs.keys), jobs.storage, monitor)
                                 .run())
-                .isInstanceOf(BackupJob.Failed.class)
+                .isInstanceOf(JobFailed.class)
                 .hasMessageContaining("more than 1000 files and folders");
         try (var made = Files.walk(target)) {
             assertThat(made.count()).isBetween(100L, 1_001L);
@@ -517,7 +520,7 @@ class RestoreJobTest {
                 .hasMessageContaining("not a folder");
         jobs.piece = UUID.randomUUID();
         assertThatThrownBy(() -> jobs.restore(backup.pieceHeader(), target, false))
-                .isInstanceOf(BackupJob.Failed.class)
+                .isInstanceOf(JobFailed.class)
                 .hasMessageContaining("nothing was restored");
         assertThat(target).doesNotExist();
         assertThatThrownBy(() -> jobs.restore(backup.root(), target, false))

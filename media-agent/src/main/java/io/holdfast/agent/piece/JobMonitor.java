@@ -1,4 +1,4 @@
-package io.holdfast.agent.files;
+package io.holdfast.agent.piece;
 
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Progress;
@@ -34,12 +34,12 @@ public final class JobMonitor {
     private static final long MORE_ENTRIES = 1_000_000;
     private static final long BLOCK_BYTES = 4096;
 
-    final LongAdder files = new LongAdder();
-    final LongAdder unchanged = new LongAdder();
-    final LongAdder bytesRead = new LongAdder();
-    final LongAdder bytesNew = new LongAdder();
-    final LongAdder bytesStored = new LongAdder();
-    final LongAdder leftOut = new LongAdder();
+    private final LongAdder files = new LongAdder();
+    private final LongAdder unchanged = new LongAdder();
+    private final LongAdder bytesRead = new LongAdder();
+    private final LongAdder bytesNew = new LongAdder();
+    private final LongAdder bytesStored = new LongAdder();
+    private final LongAdder leftOut = new LongAdder();
     private final LongAdder blocks = new LongAdder();
     private final AtomicInteger warnings = new AtomicInteger();
     private final AtomicInteger errors = new AtomicInteger();
@@ -83,19 +83,20 @@ public final class JobMonitor {
         allowEntries(10 * told.getFiles() + MORE_ENTRIES);
     }
 
-    void allowEntries(long most) {
+    /** Lets a restore make at most so many files and folders. */
+    public void allowEntries(long most) {
         mostEntries = most;
     }
 
     /** Counts what a restore is about to make; for its walking thread alone. */
-    void entry() throws BackupJob.Failed {
+    public void entry() throws JobFailed {
         if (++entries > mostEntries) {
             throw tooMuch(mostEntries + " files and folders");
         }
     }
 
-    private static BackupJob.Failed tooMuch(String most) {
-        return new BackupJob.Failed(
+    private static JobFailed tooMuch(String most) {
+        return new JobFailed(
                 "The piece holds more than "
                         + most
                         + ", and its backup told of less: its client may be stolen. What was"
@@ -103,11 +104,12 @@ public final class JobMonitor {
     }
 
     /** A file with holes takes a block of the disk for what is between two of them, however little that is. */
-    void holes(int count) {
+    public void holes(int count) {
         blocks.add(count);
     }
 
-    void checkBytes() throws BackupJob.Failed {
+    /** Ends a restore that has written more than {@link #allow} lets it. */
+    public void checkBytes() throws JobFailed {
         if (bytesRead.sum() + BLOCK_BYTES * blocks.sum() > mostBytes) {
             throw tooMuch(mostBytes + " bytes");
         }
@@ -123,7 +125,8 @@ public final class JobMonitor {
         warning(new byte[0], what);
     }
 
-    void kept(ChunkId pieceHeader) {
+    /** Notes the newest part piece of the job. */
+    public void kept(ChunkId pieceHeader) {
         part = pieceHeader;
     }
 
@@ -132,40 +135,46 @@ public final class JobMonitor {
         return Optional.ofNullable(part);
     }
 
-    void phase(String name) {
+    /** Names the step that the job has reached. */
+    public void phase(String name) {
         phase = name;
     }
 
-    void session(JobStorage with) {
+    /** Names the storage whose acknowledgements count as progress. */
+    public void session(JobStorage with) {
         session = with;
     }
 
-    void info(byte[] path, String message) {
+    /** Logs a fact about a path. */
+    public void info(byte[] path, String message) {
         log(LogLine.Level.INFO, path, message);
     }
 
-    void warning(byte[] path, String message) {
+    /** Logs and counts a warning about a path. */
+    public void warning(byte[] path, String message) {
         warnings.incrementAndGet();
         log(LogLine.Level.WARNING, path, message);
     }
 
     /** A warning that something is not in the backup, and could not be. */
-    void leaveOut(byte[] path, String message) {
+    public void leaveOut(byte[] path, String message) {
         leftOut.increment();
         warning(path, message);
     }
 
-    long leftOut() {
+    /** How often {@link #leaveOut} was called. */
+    public long leftOut() {
         return leftOut.sum();
     }
 
-    void error(byte[] path, String message) {
+    /** Logs and counts an error about a path. */
+    public void error(byte[] path, String message) {
         errors.incrementAndGet();
         log(LogLine.Level.ERROR, path, message);
     }
 
     private void log(LogLine.Level level, byte[] path, String message) {
-        log.line(level, brief(PathBytes.text(path)), brief(message));
+        log.line(level, brief(PathText.of(path)), brief(message));
     }
 
     /** Lines wait in memory until somebody reads them, and a path may take a megabyte. */
@@ -179,12 +188,55 @@ public final class JobMonitor {
                         + text.substring(text.length() - MAX_CHARS / 4);
     }
 
-    int warnings() {
+    /** How many warnings were logged. */
+    public int warnings() {
         return warnings.get();
     }
 
-    int errors() {
+    /** How many errors were logged. */
+    public int errors() {
         return errors.get();
+    }
+
+    /** Counts a file that is backed up, or restored. */
+    public void countFile() {
+        files.increment();
+    }
+
+    /** Counts a file that the job did not have to read, or to write. */
+    public void countUnchanged() {
+        unchanged.increment();
+    }
+
+    /** Counts plain bytes that were read from the source, or from the piece. */
+    public void countRead(long bytes) {
+        bytesRead.add(bytes);
+    }
+
+    /** Counts a frame that the storage lacked. */
+    public void countSent(int plainBytes, int sealedBytes) {
+        bytesNew.add(plainBytes);
+        bytesStored.add(sealedBytes);
+    }
+
+    /** Sets {@link #leftOut()} to zero, before a backup reads its source again. */
+    public void forgetLeftOut() {
+        leftOut.reset();
+    }
+
+    /** The sum of {@link #countFile}. */
+    public long files() {
+        return files.sum();
+    }
+
+    /** The sum of {@link #countUnchanged}. */
+    public long unchanged() {
+        return unchanged.sum();
+    }
+
+    /** The sum of {@link #countRead}. */
+    public long bytesRead() {
+        return bytesRead.sum();
     }
 
     /** Where the job is now. */

@@ -1,4 +1,4 @@
-package io.holdfast.agent.files;
+package io.holdfast.agent.piece;
 
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.Ticket;

@@ -1,4 +1,4 @@
-package io.holdfast.agent.files;
+package io.holdfast.agent.piece;
 
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.wire.RemoteException;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * is the one asked for, and opens with the key of its reference. One thread walks; others may read the
  * contents of its entries, which fetch nodes too.
  */
-final class PieceReader implements AutoCloseable {
+public final class PieceReader implements AutoCloseable {
     private static final int AHEAD_NODES = 32;
     private static final int AHEAD_BYTES = 16 << 20;
 
@@ -50,9 +50,10 @@ final class PieceReader implements AutoCloseable {
      *
      * @param id of the PIECE frame
      * @throws StoreException.Corrupt when the frame is not that piece
-     * @throws BackupJob.Failed when {@code key} does not open the piece
+     * @throws JobFailed when {@code key} does not open the piece
      */
-    static PieceReader open(JobStorage storage, PieceKey key, ChunkId id) throws IOException {
+    public static PieceReader open(JobStorage storage, PieceKey key, ChunkId id)
+            throws IOException {
         byte[] frame = one(storage, id);
         if (!Frame.id(frame).equals(id)) {
             throw new StoreException.Corrupt(
@@ -63,7 +64,7 @@ final class PieceReader implements AutoCloseable {
         }
         PieceHeader header = PieceHeader.parse(frame);
         if (header.part()) {
-            throw new BackupJob.Failed(
+            throw new JobFailed(
                     "Piece "
                             + header.record().piece()
                             + " is what an interrupted backup had sent, and no backup; choose"
@@ -72,26 +73,27 @@ final class PieceReader implements AutoCloseable {
         try {
             return new PieceReader(storage, header, key.open(header));
         } catch (WrongKey e) {
-            throw new BackupJob.Failed("This agent cannot open " + e.getMessage());
+            throw new JobFailed("This agent cannot open " + e.getMessage());
         }
     }
 
-    PieceHeader header() {
+    /** What the piece says of itself. */
+    public PieceHeader header() {
         return header;
     }
 
     /** What was backed up. */
-    ManifestEntry root() throws IOException {
+    public ManifestEntry root() throws IOException {
         return manifest.root(root);
     }
 
     /** What stands in a folder, in order of names; may throw {@code UncheckedIOException}. */
-    Iterable<ManifestEntry> entries(ManifestEntry folder) throws IOException {
+    public Iterable<ManifestEntry> entries(ManifestEntry folder) throws IOException {
         return manifest.entries(node(folder));
     }
 
     /** The same, for who must know what he holds. */
-    ManifestReader.EntryIterator iterator(ManifestEntry folder) throws IOException {
+    public ManifestReader.EntryIterator iterator(ManifestEntry folder) throws IOException {
         return manifest.iterator(node(folder));
     }
 
@@ -101,7 +103,7 @@ final class PieceReader implements AutoCloseable {
      * @param path names joined by slashes, of which some may be too many
      * @return empty when there is no such path
      */
-    Optional<List<ManifestEntry>> steps(ManifestEntry root, byte[] path) throws IOException {
+    public Optional<List<ManifestEntry>> steps(ManifestEntry root, byte[] path) throws IOException {
         List<ManifestEntry> steps = new ArrayList<>();
         ManifestEntry at = root;
         int end;
@@ -140,7 +142,7 @@ final class PieceReader implements AutoCloseable {
     }
 
     /** Fetches the nodes of these folders at once; a failure shows when the node is needed. */
-    synchronized void fetchAhead(List<ManifestEntry> folders) {
+    public synchronized void fetchAhead(List<ManifestEntry> folders) {
         Map<ChunkId, Reference> wanted = new LinkedHashMap<>();
         for (ManifestEntry folder : folders) {
             folder.subtree()
@@ -169,7 +171,7 @@ final class PieceReader implements AutoCloseable {
     }
 
     /** The plain bytes of a chunk of a file. */
-    synchronized byte[] chunk(Reference id) throws IOException {
+    public synchronized byte[] chunk(Reference id) throws IOException {
         return opener.data(id, one(storage, id.id()));
     }
 
@@ -192,7 +194,7 @@ final class PieceReader implements AutoCloseable {
     }
 
     /** Why a chunk cannot be had, when that concerns this chunk alone; null for any other failure. */
-    static @Nullable String damage(IOException e) {
+    public static @Nullable String damage(IOException e) {
         return switch (e) {
             case StoreException.Corrupt corrupt -> message(corrupt);
             case StoreException.Missing missing -> message(missing);
