@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.KnownChunk;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry.Hole;
 import io.holdfast.chunk.Reference;

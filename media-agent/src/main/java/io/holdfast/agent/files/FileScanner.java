@@ -5,6 +5,7 @@ import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Timestamp;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -232,6 +233,15 @@ public final class FileScanner {
         }
     }
 
+    /** Opens a folder as {@link OpenFolders#open} does, and fails as the JDK would. */
+    static int open(OpenFolders folders, byte[] path) throws IOException {
+        try {
+            return folders.open(path);
+        } catch (Posix.Failure e) {
+            throw asOfTheJdk(e, path);
+        }
+    }
+
     /** The names in an open folder, in no order. */
     List<byte[]> list(int folder, byte[] path) throws IOException {
         try {
@@ -239,6 +249,21 @@ public final class FileScanner {
         } catch (Posix.Failure e) {
             throw asOfTheJdk(e, path);
         }
+    }
+
+    /** Why a file cannot be used, in a few words and without its path. */
+    static String reason(IOException e) {
+        if (e instanceof AccessDeniedException) {
+            return "permission denied";
+        }
+        if (e instanceof Posix.Failure f) {
+            return f.reason();
+        }
+        if (e instanceof FileSystemException f && f.getReason() != null) {
+            return f.getReason();
+        }
+        String message = e.getMessage();
+        return message == null ? e.getClass().getSimpleName() : message;
     }
 
     /** What the JDK would have thrown, when it has a name for it. */

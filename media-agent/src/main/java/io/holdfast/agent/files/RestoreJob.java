@@ -1174,7 +1174,7 @@ public final class RestoreJob {
                                     + PathBytes.text(file.path())
                                     + "; what was restored stays. Free space, then restore again");
                 }
-                drop(file, "not restored: " + BackupJob.reason(e));
+                drop(file, "not restored: " + FileScanner.reason(e));
             }
         }
 
@@ -1200,7 +1200,7 @@ public final class RestoreJob {
                 }
             } catch (IOException e) {
                 failed(file.entry());
-                monitor.error(file.path(), "not restored: " + BackupJob.reason(e));
+                monitor.error(file.path(), "not restored: " + FileScanner.reason(e));
                 return false;
             }
         }
@@ -1270,7 +1270,7 @@ public final class RestoreJob {
                 open = null;
                 monitor.countFile();
             } catch (IOException e) {
-                drop(file, "not restored: " + BackupJob.reason(e));
+                drop(file, "not restored: " + FileScanner.reason(e));
             }
         }
 
@@ -1320,7 +1320,7 @@ public final class RestoreJob {
             try {
                 at.channel.close();
             } catch (IOException e) {
-                monitor.warning(at.task.path(), BackupJob.reason(e));
+                monitor.warning(at.task.path(), FileScanner.reason(e));
             }
             Posix.close(at.fd);
             open = null;

@@ -126,7 +126,7 @@ public final class JobMonitor {
     }
 
     /** Notes the newest part piece of the job. */
-    public void kept(ChunkId pieceHeader) {
+    void kept(ChunkId pieceHeader) {
         part = pieceHeader;
     }
 
@@ -214,7 +214,7 @@ public final class JobMonitor {
     }
 
     /** Counts a frame that the storage lacked. */
-    public void countSent(int plainBytes, int sealedBytes) {
+    void countSent(int plainBytes, int sealedBytes) {
         bytesNew.add(plainBytes);
         bytesStored.add(sealedBytes);
     }

@@ -1,6 +1,7 @@
 package io.holdfast.agent.files;
 
 import io.holdfast.agent.TestKeys;
+import io.holdfast.agent.piece.FakeStorage;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;

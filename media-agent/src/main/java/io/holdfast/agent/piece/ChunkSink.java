@@ -1,7 +1,5 @@
-package io.holdfast.agent.files;
+package io.holdfast.agent.piece;
 
-import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Sealer;

@@ -1,4 +1,4 @@
-package io.holdfast.agent.files;
+package io.holdfast.agent.piece;
 
 import io.holdfast.chunk.ChunkId;
 import java.util.Arrays;

@@ -1,8 +1,5 @@
-package io.holdfast.agent.files;
+package io.holdfast.agent.piece;
 
-import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.piece.JobStorage;
-import io.holdfast.agent.piece.Threads;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.ManifestEntry;
@@ -13,11 +10,9 @@ import io.holdfast.chunk.Sealer;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -28,6 +23,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,11 +31,11 @@ import org.slf4j.LoggerFactory;
  * Keeps what a running backup has sent, so that the next one goes on from there if this one is
  * interrupted: every ten minutes, and when the job is told to stop. A storage tells a client of nothing but
  * its pieces, and keeps nothing that no piece refers to; so what was sent becomes a <em>part piece</em>,
- * which no catalog lists and nobody can restore. Beside it lies a {@link FileCache} of the files in it.
+ * which no catalog lists and nobody can restore. The method keeps {@link Notes} of what is in it.
  *
  * <p>Workers go on meanwhile. What a worker has gathered and not sent yet is left out.
  */
-final class PartPieces {
+public final class PartPieces {
     private static final Logger log = LoggerFactory.getLogger(PartPieces.class);
 
     private final ClientKeys keys;
@@ -48,8 +44,7 @@ final class PartPieces {
     private final UUID job;
     private final Chunking chunking;
     private final JobMonitor monitor;
-    private final Path cacheFile;
-    private final FileCache.Writer cache;
+    private final Notes notes;
     private final Set<ChunkId> unsent;
 
     /** Folders that are not whole yet. */
@@ -65,44 +60,50 @@ final class PartPieces {
     private @org.jspecify.annotations.Nullable Reference last;
 
     /** A folder whose entries come one by one. Safe from any thread. */
-    interface Unfinished {
-        /** Path below the source. */
-        byte[] path();
-
+    public interface Unfinished {
         /** A copy of the entries that are known. */
         List<ManifestEntry> entriesSoFar();
+    }
 
-        /** A copy of what the cache may know of them. */
-        List<FileCache.Known> knownSoFar();
+    /** What a method remembers of a part piece, so that its next backup can go on from there. */
+    public interface Notes {
+        /** Remembers nothing. */
+        Notes NONE = unsent -> part -> {};
+
+        /**
+         * Notes what the method has read so far. Called from any thread, before each part piece.
+         *
+         * @param unsent true of chunks that the part piece may lack
+         */
+        Note take(Predicate<ChunkId> unsent);
+    }
+
+    /** What a method had read when a part piece was begun. */
+    public interface Note {
+        /** Keeps the note, now that the storage has the part piece with this PIECE frame. */
+        void keep(ChunkId part) throws IOException;
     }
 
     /**
-     * For one walk of a source.
+     * For one reading of a source.
      *
-     * @param record of the piece that is being made
      * @param monitor is told of each part piece
-     * @param cacheFile where the cache of a part piece belongs
-     * @param cache of the walk
      * @param unsent ids that are sealed and were not given to the storage yet
      */
     PartPieces(
+            PieceWriter.Spec spec,
             ClientKeys keys,
             JobStorage storage,
-            CatalogRecord record,
-            UUID job,
-            Chunking chunking,
             JobMonitor monitor,
-            Path cacheFile,
-            FileCache.Writer cache,
+            Notes notes,
             Set<ChunkId> unsent) {
         this.keys = keys;
         this.storage = storage;
-        this.record = record;
-        this.job = job;
-        this.chunking = chunking;
+        this.record = spec.record();
+        this.job = spec.job();
+        this.chunking = spec.chunking();
         this.monitor = monitor;
-        this.cacheFile = cacheFile;
-        this.cache = cache;
+        this.notes = notes;
         this.unsent = unsent;
     }
 
@@ -111,21 +112,22 @@ final class PartPieces {
      *
      * @param chunks grows; synchronized on itself
      */
-    void reading(List<KnownChunk> chunks) {
+    public void reading(List<KnownChunk> chunks) {
         reading.add(chunks);
     }
 
-    /** Its folder has an entry of it now. */
-    void entered(List<KnownChunk> chunks) {
+    /** A file that was being read has its entry in a folder now. */
+    public void entered(List<KnownChunk> chunks) {
         reading.remove(chunks);
     }
 
-    void begun(Unfinished folder) {
+    /** A folder begins to get its entries. */
+    public void begun(Unfinished folder) {
         unfinished.add(folder);
     }
 
     /** A folder has got its node, which may not be sent yet. */
-    void finished(Unfinished folder, Reference node, List<ManifestEntry> entries) {
+    public void finished(Unfinished folder, Reference node, List<ManifestEntry> entries) {
         if (unsent.contains(node.id())) {
             written.put(node.id(), entries);
         }
@@ -143,6 +145,7 @@ final class PartPieces {
      * @return id of its PIECE frame; empty when there is nothing to keep
      */
     synchronized Optional<ChunkId> save() throws IOException {
+        Note note = notes.take(unsent::contains);
         Set<Reference> sent = new LinkedHashSet<>();
         List<List<KnownChunk>> files;
         synchronized (reading) {
@@ -153,17 +156,8 @@ final class PartPieces {
                 chunks.forEach(chunk -> add(chunk.reference(), sent));
             }
         }
-        Map<FileCache.Name, List<FileCache.Known>> known = new HashMap<>();
         for (Unfinished folder : unfinished) {
-            List<FileCache.Known> inFolder = folder.knownSoFar();
             folder.entriesSoFar().forEach(entry -> add(entry, sent));
-            inFolder.removeIf(file ->
-                    file.content().stream()
-                            .anyMatch(chunk -> unsent.contains(chunk.reference().id())));
-            byte[] path = inFolder.isEmpty() ? new byte[0] : folder.path();
-            if (!inFolder.isEmpty() && path.length <= FileCache.MOST_PATH_BYTES) {
-                known.put(new FileCache.Name(path), inFolder);
-            }
         }
         written.keySet().removeIf(node -> !unsent.contains(node));
         written.values().forEach(entries -> entries.forEach(entry -> add(entry, sent)));
@@ -193,7 +187,7 @@ final class PartPieces {
                         answer.missing().size());
                 return Optional.empty();
             }
-            cache.copy(cacheFile, header.id(), known);
+            note.keep(header.id());
             last = root;
             monitor.kept(header.id());
             log.info("job {}: part piece {} keeps what was sent", job, header.id());
@@ -211,13 +205,13 @@ final class PartPieces {
     }
 
     /** A thread that saves from time to time, until it is closed. */
-    interface Saving extends AutoCloseable {
+    public interface Saving extends AutoCloseable {
         @Override
         void close();
     }
 
     /** Saves again and again, {@code pause} after the last time. */
-    Saving every(Duration pause) {
+    public Saving every(Duration pause) {
         CountDownLatch ended = new CountDownLatch(1);
         Thread thread =
                 Thread.ofVirtual()

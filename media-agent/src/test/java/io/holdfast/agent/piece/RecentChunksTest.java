@@ -1,4 +1,4 @@
-package io.holdfast.agent.files;
+package io.holdfast.agent.piece;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.holdfast.agent.files;
+package io.holdfast.agent.piece;
 
 import io.holdfast.chunk.Reference;
 import java.nio.ByteBuffer;
@@ -8,4 +8,4 @@ import java.nio.ByteBuffer;
  *
  * @param fingerprint keyed hash of the plain bytes, see {@code Sealer.fingerprint}
  */
-record KnownChunk(Reference reference, ByteBuffer fingerprint) {}
+public record KnownChunk(Reference reference, ByteBuffer fingerprint) {}

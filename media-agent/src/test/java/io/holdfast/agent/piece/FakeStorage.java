@@ -1,6 +1,5 @@
-package io.holdfast.agent.files;
+package io.holdfast.agent.piece;
 
-import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.storage.FrameSink;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientView;
@@ -13,29 +12,29 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /** A storage in memory, without a wire; it can be emptied behind its users' backs. */
-final class FakeStorage implements JobStorage {
+public final class FakeStorage implements JobStorage {
     private final UUID incarnation = UUID.randomUUID();
-    MemoryChunkStore store = new MemoryChunkStore(incarnation);
-    int questions;
-    int commits;
-    int puts;
-    Runnable beforePut = () -> {};
+    public MemoryChunkStore store = new MemoryChunkStore(incarnation);
+    public int questions;
+    public int commits;
+    public int puts;
+    public Runnable beforePut = () -> {};
     private UUID client = UUID.randomUUID();
     private ClientView view = new ClientView(store.frames(client), List.of());
-    Step beforeRead = () -> {};
+    public Step beforeRead = () -> {};
 
     /** Something that a test does. */
-    interface Step {
+    public interface Step {
         void run() throws Exception;
     }
 
     /** Loses everything and keeps its name: what no store should do. */
-    void loseEverything() {
+    public void loseEverything() {
         store = new MemoryChunkStore(incarnation);
     }
 
     /** A new session of a client. */
-    synchronized FakeStorage begin(UUID of) {
+    public synchronized FakeStorage begin(UUID of) {
         client = of;
         view = new ClientView(store.frames(UUID.randomUUID()), List.of());
         return this;

@@ -1,0 +1,135 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.KnownChunk;
+import io.holdfast.agent.piece.PartPieces;
+import io.holdfast.agent.piece.PieceWriter;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.Reference;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the content of files into a lane of the piece, and sees whether each file held still meanwhile. One for each
+ * worker of a {@link TreeReader}; not thread-safe.
+ */
+final class ContentReader {
+    private static final long RACY_NANOS = 2_000_000_000L;
+
+    private final Path source;
+    private final Set<ChunkId> lacking;
+    private final JobMonitor monitor;
+    private final InstantSource clock;
+    private final BackupJob.Hook hook;
+    private final OpenFolders folders;
+    private final PieceWriter.Lane lane;
+    private final PartPieces parts;
+    private final byte[] small;
+
+    ContentReader(
+            BackupJob.Pass pass, OpenFolders folders, PieceWriter.Lane lane, PartPieces parts) {
+        this.source = pass.source();
+        this.lacking = pass.lacking();
+        this.monitor = pass.monitor();
+        this.clock = pass.clock();
+        this.hook = pass.hook();
+        this.folders = folders;
+        this.lane = lane;
+        this.parts = parts;
+        this.small = new byte[pass.spec().chunking().minBytes() + 1];
+    }
+
+    /** Reads a file; empty when it vanished or cannot be read, which was told. */
+    Optional<FileContent> read(
+            SourceFolder folder, byte[] name, byte[] relative, FileCache.@Nullable Known known)
+            throws IOException {
+        Map<ByteBuffer, Reference> had = chunksOf(known);
+        Path path = PathBytes.child(source, relative);
+        for (int attempt = 1; ; attempt++) {
+            long nowNanos = clock.millis() * 1_000_000L;
+            try {
+                hook.beforeRead(path);
+                try (OpenFile file =
+                        OpenFile.open(FileScanner.open(folders, folder.path()), name)) {
+                    FileScanner.Stat before = file.stat();
+                    List<KnownChunk> chunks = Collections.synchronizedList(new ArrayList<>(1));
+                    if (before.size() > small.length) {
+                        parts.reading(chunks);
+                    }
+                    OpenFile.Data read = content(file, had, chunks);
+                    hook.afterRead(path);
+                    int flags = file.flags();
+                    FileScanner.Stat after = file.statNow();
+                    boolean still = before.same(after) && read.position() == after.size();
+                    if (still || attempt == 2) {
+                        if (!still) {
+                            monitor.warning(
+                                    relative,
+                                    "changed while it was read, twice; kept as it was" + " read");
+                        }
+                        boolean settled = still && before.ctimeNanos() < nowNanos - RACY_NANOS;
+                        return Optional.of(
+                                new FileContent(
+                                        after,
+                                        flags,
+                                        read.position(),
+                                        read.holes(),
+                                        chunks,
+                                        settled));
+                    }
+                }
+            } catch (NoSuchFileException e) {
+                monitor.warning(relative, "vanished before it was read");
+                return Optional.empty();
+            } catch (IOException e) {
+                monitor.checkCancelled();
+                monitor.leaveOut(relative, "cannot be read, left out: " + FileScanner.reason(e));
+                return Optional.empty();
+            }
+        }
+    }
+
+    /** Reads what is between the holes. */
+    private OpenFile.Data content(
+            OpenFile file, Map<ByteBuffer, Reference> before, List<KnownChunk> chunks)
+            throws IOException {
+        OpenFile.Data in = file.data();
+        if (file.stat().size() < small.length || in.expected() < small.length) {
+            int size = in.readNBytes(small, 0, small.length);
+            if (size < small.length) {
+                if (size > 0) {
+                    chunks.add(lane.small(small, size, before));
+                }
+                return in;
+            }
+            in = file.data(); // a file of the kernel, which does not say its size
+        }
+        lane.stream(in, before, chunks);
+        return in;
+    }
+
+    /** What a changed file had, by fingerprint, unless the storage lacks it. */
+    private Map<ByteBuffer, Reference> chunksOf(FileCache.@Nullable Known before) {
+        if (before == null) {
+            return Map.of();
+        }
+        Map<ByteBuffer, Reference> chunks = new HashMap<>();
+        for (KnownChunk chunk : before.content()) {
+            if (!lacking.contains(chunk.reference().id())) {
+                chunks.put(chunk.fingerprint(), chunk.reference());
+            }
+        }
+        return chunks;
+    }
+}

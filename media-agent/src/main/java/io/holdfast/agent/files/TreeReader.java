@@ -1,0 +1,652 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.KnownChunk;
+import io.holdfast.agent.piece.PartPieces;
+import io.holdfast.agent.piece.PieceWriter;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.FileAttributes;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.Reference;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a folder with all that is below it, or one file, into a {@link PieceWriter}. A few equal workers take folders
+ * and files from a {@link ReadQueue}. The worker that finishes the last entry of a folder writes the folder's manifest
+ * node, and goes on with the parent. A reader is used once.
+ *
+ * <p>What happens to a file that
+ *
+ * <table>
+ * <caption>Files that do not hold still</caption>
+ * <tr><td>vanishes after it was listed</td><td>warning, not in the piece</td></tr>
+ * <tr><td>cannot be read</td><td>warning, not in the piece</td></tr>
+ * <tr><td>changes while it is read</td><td>read once more; changes again: warning, kept as read</td></tr>
+ * <tr><td>is a socket</td><td>log line, not in the piece</td></tr>
+ * <tr><td>grows while it is read</td><td>read up to where it ended when it was opened</td></tr>
+ * <tr><td>has several names</td><td>read once; every name refers to the same number</td></tr>
+ * </table>
+ *
+ * <p>A file is not read when the {@link FileCache} knows it with the same size, times, inode and
+ * device. A file whose inode changed less than two seconds before it was looked at is never put into
+ * the cache: a second change within the granularity of its time stamps would not show.
+ */
+final class TreeReader implements PieceWriter.Source {
+    /** What an entry of a folder takes in memory until the folder is complete, without its name. */
+    private static final int ENTRY_BYTES = 500;
+
+    private static final int MOST_HALF_RESTORED = 20;
+    private static final byte[] TOP = {};
+
+    private final BackupJob.Pass pass;
+    private final BackupJob.Spec spec;
+    private final JobMonitor monitor;
+    private final BackupJob.Hook hook;
+    private final Path source;
+    private final Set<ChunkId> lacking;
+    private final FileScanner scanner;
+    private final KnownFiles cache;
+    private final NextCache next;
+    private final Include sources;
+    private final Mounts mounts;
+    private final ReadQueue queue;
+    private final Inode.Table inodes = new Inode.Table();
+    private volatile @Nullable ManifestEntry top;
+
+    private final LongAdder sourceBytes = new LongAdder();
+    private final LongAdder fileCount = new LongAdder();
+
+    /** How many files each of the several sources has. */
+    private final List<LongAdder> sourceFiles;
+
+    private final Set<Integer> emptySources = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> linkedSources = ConcurrentHashMap.newKeySet();
+    private final Set<String> halfRestored = new ConcurrentSkipListSet<>();
+
+    /** Whether a disk is mounted on the source itself. */
+    private boolean sourceIsMounted;
+
+    private final LongAdder unchangedCount = new LongAdder();
+    private final LongAdder excludedCount = new LongAdder();
+    private final AtomicLong entryBytes = new AtomicLong();
+
+    /** The source, or the folder that holds the one file that is the source; open while it runs. */
+    private int sourceFolder = -1;
+
+    TreeReader(BackupJob.Pass pass, FileScanner scanner, KnownFiles cache, NextCache next) {
+        this.pass = pass;
+        this.spec = pass.spec();
+        this.monitor = pass.monitor();
+        this.hook = pass.hook();
+        this.source = pass.source();
+        this.lacking = pass.lacking();
+        this.scanner = scanner;
+        this.cache = cache;
+        this.next = next;
+        this.sources = new Include(spec.sources().stream().map(TargetFolders::utf8).toList());
+        this.sourceFiles = spec.sources().stream().map(_ -> new LongAdder()).toList();
+        this.mounts = new Mounts(spec.source(), spec.mounted());
+        this.queue = new ReadQueue(spec.job(), monitor);
+    }
+
+    @Override
+    public PieceWriter.Contents readInto(PieceWriter writer) throws IOException {
+        monitor.forgetLeftOut();
+        List<Worker> workers = new ArrayList<>();
+        byte[] path = PathBytes.of(source);
+        FileScanner.Stat stat = scanner.stat(Posix.AT_FDCWD, path);
+        boolean folder = stat.type() == ManifestEntry.Type.DIRECTORY;
+        sourceIsMounted = folder && isMounted(stat, path);
+        sourceFolder =
+                folder
+                        ? openSource(path, Posix.O_DIRECTORY)
+                        : openSource(TargetFolders.parent(path), Posix.O_DIRECTORY | Posix.O_PATH);
+        try {
+            for (int i = 0; i < Math.max(1, spec.workers()); i++) {
+                workers.add(new Worker(writer));
+            }
+            begin(workers.getFirst(), stat, path);
+            try (PartPieces.Saving _ = writer.parts().every(hook.partEvery())) {
+                queue.work(workers);
+            }
+            for (byte[] lost : sources.notFound()) {
+                monitor.warning(
+                        lost,
+                        "this source is not there, or behind a symlink; nothing of it is in"
+                                + " this backup. Mount what should be there, or correct the"
+                                + " client's sources");
+            }
+            ManifestEntry entry = top;
+            if (entry == null) {
+                throw new JobFailed(
+                        "Source " + source + " could not be read; nothing was backed up");
+            }
+            return new PieceWriter.Contents(entry, sourceBytes.sum(), fileCount.sum());
+        } finally {
+            workers.forEach(Worker::close);
+            Posix.close(sourceFolder);
+        }
+    }
+
+    private boolean isMounted(FileScanner.Stat folder, byte[] path) {
+        byte[] above = TargetFolders.parent(path);
+        try {
+            return scanner.stat(Posix.AT_FDCWD, above.length == 0 ? TargetFolders.utf8("/") : above)
+                            .device()
+                    != folder.device();
+        } catch (IOException e) {
+            // Nobody may look there; what is in the folder can be read all the same.
+            return false;
+        }
+    }
+
+    private int openSource(byte[] folder, int flags) throws IOException {
+        try {
+            return Posix.openat(
+                    Posix.AT_FDCWD,
+                    folder.length == 0 ? TargetFolders.utf8("/") : folder,
+                    flags,
+                    0);
+        } catch (Posix.Failure e) {
+            throw new JobFailed(
+                    "Source "
+                            + source
+                            + " cannot be read ("
+                            + FileScanner.reason(e)
+                            + "); nothing was backed up");
+        }
+    }
+
+    @Override
+    public void beforeCommit() throws IOException {
+        hook.beforeCommit();
+        if (fileCount.sum() == 0 && excludedCount.sum() > 0) {
+            monitor.warning(
+                    TOP,
+                    "this backup holds no file: all that is there is left out, as the client's"
+                            + " record says. Correct its excludes");
+        } else if (excludedCount.sum() > 0) {
+            monitor.info(
+                    TOP,
+                    excludedCount.sum()
+                            + " files and folders were left out, as the client's record says");
+        }
+    }
+
+    /** What the backup tells of the tree, once its piece is committed to the store with this incarnation. */
+    BackupJob.Result result(PieceWriter.Committed piece, UUID incarnation) {
+        return new BackupJob.Result(
+                piece.header(),
+                piece.root(),
+                piece.bytes(),
+                piece.files(),
+                unchangedCount.sum(),
+                countedSources(),
+                monitor.leftOut(),
+                monitor.warnings(),
+                mounts.now(),
+                mounts.missing(),
+                List.copyOf(halfRestored),
+                incarnation);
+    }
+
+    private void begin(Worker worker, FileScanner.Stat stat, byte[] path) throws IOException {
+        if (stat.type() == ManifestEntry.Type.DIRECTORY) {
+            queue.offer(new SourceFolder(null, TreePath.TOP, stat, -1));
+            return;
+        }
+        if (stat.type() != ManifestEntry.Type.FILE) {
+            throw new JobFailed(
+                    "Source " + source + " is neither a folder nor a file; back up its folder");
+        }
+        // A single file: a folder that is not written, of which only its entry is kept.
+        SourceFolder holder = new SourceFolder(null, TreePath.TOP, stat, -1);
+        byte[] name = TargetFolders.last(path);
+        Optional<FileContent> content = worker.reader.read(holder, name, TOP, null);
+        content.ifPresent(c -> {
+            sourceBytes.add(c.size());
+            worker.file(holder, name, TOP, 0, c);
+        });
+        top = holder.entries.isEmpty() ? null : holder.entries.getFirst();
+        queue.end();
+    }
+
+    private int sourceOf(SourceFolder folder, byte[] name) {
+        return folder.source >= 0 || sourceFiles.isEmpty()
+                ? folder.source
+                : sources.indexOf(PathBytes.join(folder.path(), name));
+    }
+
+    private void count(SourceFolder folder, byte[] name) {
+        fileCount.increment();
+        monitor.countFile();
+        int source = sourceOf(folder, name);
+        if (source >= 0) {
+            sourceFiles.get(source).increment();
+        }
+    }
+
+    private List<Long> countedSources() {
+        List<Long> counted = new ArrayList<>();
+        for (int i = 0; i < sourceFiles.size(); i++) {
+            long files = emptySources.contains(i) ? -2 : sourceFiles.get(i).sum();
+            counted.add(sources.isFound(i) && !linkedSources.contains(i) ? files : -1);
+        }
+        return counted;
+    }
+
+    /** One of the threads that read the tree, with what it needs for itself. */
+    private final class Worker implements ReadQueue.Worker {
+        private final OpenFolders open = new OpenFolders(sourceFolder);
+        private final PieceWriter.Lane lane;
+        private final PartPieces parts;
+        private final ContentReader reader;
+
+        Worker(PieceWriter writer) {
+            this.lane = writer.newLane();
+            this.parts = writer.parts();
+            this.reader = new ContentReader(pass, open, lane, parts);
+        }
+
+        void close() {
+            open.close();
+        }
+
+        @Override
+        public void flush() {
+            lane.flush();
+        }
+
+        @Override
+        public void folder(SourceFolder folder) throws IOException {
+            byte[] path = folder.path();
+            List<byte[]> found;
+            try {
+                found = scanner.list(open(path), path);
+            } catch (NoSuchFileException e) {
+                if (folder.parent == null) {
+                    throw new JobFailed("Source " + source + " vanished during the backup");
+                }
+                monitor.warning(path, "vanished before it was read");
+                completed(folder.parent);
+                return;
+            } catch (FileSystemException | Posix.Failure e) {
+                if (folder.parent == null) {
+                    throw new JobFailed(
+                            "Source "
+                                    + source
+                                    + " cannot be read ("
+                                    + FileScanner.reason(e)
+                                    + "); nothing was backed up");
+                }
+                monitor.leaveOut(
+                        path, "cannot be read, kept as empty folder: " + FileScanner.reason(e));
+                found = List.of();
+            }
+            if (found.isEmpty() && sources.names(path)) {
+                emptySources.add(sources.indexOf(path));
+                monitor.warning(path, "this source is an empty folder: is it not mounted?");
+            }
+            SourceFolder above = folder.parent;
+            boolean mounted =
+                    above == null ? sourceIsMounted : above.stat.device() != folder.stat.device();
+            if (sources.wants(path) && mounts.look(path, mounted, found.isEmpty())) {
+                monitor.warning(
+                        path,
+                        "a disk was mounted here at the last backup, and none is now: what is on"
+                                + " it is not in this backup");
+            }
+            if (folder.parent != null
+                    && !sources.leadsTo(path)
+                    && found.stream().anyMatch(FileScanner::isCacheTag)
+                    && scanner.isCache(open(path))) {
+                monitor.info(path, "is marked as a cache by its CACHEDIR.TAG, and left out");
+                excludedCount.add(found.size() - 1L);
+                found = found.stream().filter(FileScanner::isCacheTag).toList();
+            }
+            Map<FileCache.Name, FileCache.Known> known = cache.folder(path);
+            parts.begun(folder);
+            next.begun(folder);
+            int done = 0;
+            for (byte[] name : found) {
+                monitor.checkCancelled();
+                long bytes = (long) ENTRY_BYTES + name.length;
+                if (folder.bytes + bytes > hook.entryBytes()
+                        || entryBytes.get() + bytes > hook.entryBytes()
+                                && folder.bytes > hook.entryBytes() / 4) {
+                    monitor.leaveOut(
+                            path,
+                            found.size()
+                                    - done
+                                    + " of the "
+                                    + found.size()
+                                    + " files and folders in it are left out: this agent has no"
+                                    + " memory for more in one folder. Give it more: -Xmx in"
+                                    + " ops/jvm/agent.options");
+                    break;
+                }
+                entryBytes.addAndGet(bytes);
+                folder.bytes += bytes;
+                entry(folder, path, name, known);
+                done++;
+            }
+            completed(folder);
+        }
+
+        private int open(SourceFolder folder) throws IOException {
+            return open(folder.path());
+        }
+
+        private int open(byte[] path) throws IOException {
+            return FileScanner.open(open, path);
+        }
+
+        private void entry(
+                SourceFolder folder,
+                byte[] path,
+                byte[] name,
+                Map<FileCache.Name, FileCache.Known> known)
+                throws IOException {
+            byte[] relative = PathBytes.join(path, name);
+            if (!sources.wants(relative) && !sources.leadsTo(relative)) {
+                return;
+            }
+            if (Leftovers.isOne(name)) {
+                monitor.warning(
+                        relative,
+                        "left out: a restore into this folder was interrupted, or still goes on, and"
+                                + " what is around it may not be whole");
+                if (halfRestored.size() < MOST_HALF_RESTORED) {
+                    halfRestored.add(mounts.absolute(path));
+                }
+                return;
+            }
+            if (scanner.excludesAnything()
+                    && !sources.leadsTo(relative)
+                    && scanner.excluded(PathBytes.relative(relative), () -> isFolder(path, name))) {
+                excludedCount.increment();
+                return;
+            }
+            try {
+                FileScanner.Stat stat = scanner.stat(open(path), name);
+                switch (stat.type()) {
+                    case DIRECTORY -> subfolder(folder, relative, name, stat);
+                    case FILE -> {
+                        if (scanner.isTooLarge(stat)) {
+                            monitor.info(relative, "left out: it has " + stat.size() + " bytes");
+                            excludedCount.increment();
+                        } else {
+                            plainFile(folder, name, stat, known);
+                        }
+                    }
+                    case SOCKET -> monitor.info(relative, "a socket, skipped");
+                    case SYMLINK, FIFO, CHARACTER_DEVICE, BLOCK_DEVICE ->
+                            special(folder, name, stat);
+                }
+                if (stat.type() == ManifestEntry.Type.SYMLINK && sources.names(relative)) {
+                    linkedSources.add(sources.indexOf(relative));
+                    monitor.warning(
+                            relative,
+                            "this source is a symlink, and what it leads to is not in this"
+                                    + " backup; name that as the source");
+                }
+            } catch (NoSuchFileException e) {
+                monitor.warning(relative, "vanished before it was read");
+            } catch (FileSystemException | Posix.Failure e) {
+                monitor.leaveOut(relative, "cannot be read, left out: " + FileScanner.reason(e));
+            }
+        }
+
+        private boolean isFolder(byte[] path, byte[] name) {
+            try {
+                return scanner.stat(open(path), name).type() == ManifestEntry.Type.DIRECTORY;
+            } catch (IOException e) {
+                return false; // it is backed up, and what is wrong with it told then
+            }
+        }
+
+        private void subfolder(
+                SourceFolder folder, byte[] relative, byte[] name, FileScanner.Stat stat)
+                throws IOException {
+            SourceFolder below =
+                    new SourceFolder(folder, folder.at.child(name), stat, sourceOf(folder, name));
+            if (below.at.depth() > RestoreJob.MAX_DEPTH) {
+                monitor.leaveOut(
+                        relative,
+                        "left out: it is more than "
+                                + RestoreJob.MAX_DEPTH
+                                + " folders deep, and could not be restored");
+                return;
+            }
+            String barrier =
+                    stat.device() == folder.stat.device() || sources.leadsTo(relative)
+                            ? ""
+                            : scanner.barrier(open(below));
+            folder.pending.incrementAndGet();
+            if (!barrier.isEmpty()) {
+                monitor.info(relative, barrier);
+                completed(below);
+                return;
+            }
+            queue.offer(below);
+        }
+
+        private void special(SourceFolder folder, byte[] name, FileScanner.Stat stat)
+                throws IOException {
+            ManifestEntry.Type type = stat.type();
+            int at = open(folder);
+            byte[] target = type == ManifestEntry.Type.SYMLINK ? Posix.readlinkat(at, name) : TOP;
+            boolean device =
+                    type == ManifestEntry.Type.CHARACTER_DEVICE
+                            || type == ManifestEntry.Type.BLOCK_DEVICE;
+            folder.add(
+                    ManifestEntry.special(
+                            name,
+                            type,
+                            attributes(folder, name, stat, 0),
+                            target,
+                            stat.links() > 1 ? inodes.of(stat).number : 0,
+                            device ? stat.special() : 0));
+            count(folder, name);
+        }
+
+        private void plainFile(
+                SourceFolder folder,
+                byte[] name,
+                FileScanner.Stat stat,
+                Map<FileCache.Name, FileCache.Known> known) {
+            FileCache.Known before = known.isEmpty() ? null : known.get(new FileCache.Name(name));
+            if (before != null
+                    && spec.incremental()
+                    && before.same(
+                            stat.size(),
+                            stat.mtimeNanos(),
+                            stat.ctimeNanos(),
+                            stat.inode(),
+                            stat.device())
+                    && (lacking.isEmpty() || isHeld(before))) {
+                Inode inode = stat.links() > 1 ? inodes.of(stat) : null;
+                FileContent content =
+                        new FileContent(
+                                stat,
+                                before.flags(),
+                                stat.size(),
+                                before.holes(),
+                                before.content(),
+                                true);
+                if (inode == null || inode.offer(content)) {
+                    sourceBytes.add(stat.size());
+                }
+                unchangedCount.increment();
+                monitor.countUnchanged();
+                file(folder, name, name, inode == null ? 0 : inode.number, content);
+                return;
+            }
+            folder.pending.incrementAndGet();
+            queue.offer(
+                    new UnreadFile(
+                            folder, name, stat, stat.links() > 1 ? inodes.of(stat) : null, before));
+        }
+
+        @Override
+        public void unread(UnreadFile task) throws IOException {
+            Inode inode = task.inode();
+            FileContent content = null;
+            if (inode != null) {
+                boolean[] waits = {false};
+                content = inode.claim(task, () -> waits[0] = true);
+                if (waits[0]) {
+                    return;
+                }
+            }
+            if (content == null) {
+                byte[] relative = PathBytes.join(task.folder().path(), task.name());
+                content =
+                        reader.read(task.folder(), task.name(), relative, task.before())
+                                .orElse(null);
+                if (content != null && (inode == null || inode.offer(content))) {
+                    sourceBytes.add(content.size());
+                }
+            }
+            known(task, content);
+            if (inode != null) {
+                for (UnreadFile other : inode.release()) {
+                    if (content != null) {
+                        known(other, content);
+                    } else {
+                        queue.offer(other); // perhaps only this name of it vanished
+                    }
+                }
+            }
+        }
+
+        private void known(UnreadFile task, @Nullable FileContent content) throws IOException {
+            Inode inode = task.inode();
+            if (content != null) {
+                file(
+                        task.folder(),
+                        task.name(),
+                        task.name(),
+                        inode == null ? 0 : inode.number,
+                        content);
+                parts.entered(content.chunks());
+            }
+            completed(task.folder());
+        }
+
+        /**
+         * Adds a file's entry; extended attributes are read now.
+         *
+         * @param name in the folder
+         * @param entry name in the piece
+         */
+        void file(SourceFolder folder, byte[] name, byte[] entry, int inode, FileContent content) {
+            FileScanner.Stat stat = content.stat();
+            folder.add(
+                    ManifestEntry.file(
+                            entry,
+                            attributes(folder, name, stat, content.flags()),
+                            content.size(),
+                            inode,
+                            content.holes(),
+                            content.chunks().stream().map(KnownChunk::reference).toList(),
+                            0));
+            count(folder, name);
+            if (content.cacheable()) {
+                folder.remember(
+                        new FileCache.Known(
+                                name,
+                                stat.size(),
+                                stat.mtimeNanos(),
+                                stat.ctimeNanos(),
+                                stat.inode(),
+                                stat.device(),
+                                content.flags(),
+                                content.holes(),
+                                content.chunks()));
+            }
+        }
+
+        private boolean isHeld(FileCache.Known file) {
+            return file.content().stream()
+                    .noneMatch(chunk -> lacking.contains(chunk.reference().id()));
+        }
+
+        /** All that is kept of a file besides its content; extended attributes are read now. */
+        private FileAttributes attributes(
+                SourceFolder folder, byte[] name, FileScanner.Stat stat, int flags) {
+            SortedMap<String, byte[]> xattrs = Collections.emptySortedMap();
+            int at = sourceFolder;
+            try {
+                at = open(folder);
+                xattrs = scanner.xattrs(at, name);
+            } catch (IOException e) {
+                monitor.warning(
+                        PathBytes.join(folder.path(), name),
+                        "extended attributes cannot be read, left out: " + e.getMessage());
+            }
+            return scanner.attributes(at, name, stat, flags, xattrs);
+        }
+
+        /** One entry of the folder is known; when it was the last, so is the folder. */
+        private void completed(SourceFolder folder) throws IOException {
+            SourceFolder at = folder;
+            while (at != null && at.pending.decrementAndGet() == 0) {
+                ManifestEntry entry = write(at);
+                entryBytes.addAndGet(-at.bytes);
+                SourceFolder parent = at.parent;
+                if (parent == null) {
+                    top = entry;
+                    queue.end();
+                    return;
+                }
+                parent.add(entry);
+                at = parent;
+            }
+        }
+
+        private ManifestEntry write(SourceFolder folder) throws IOException {
+            List<ManifestEntry> entries;
+            List<FileCache.Known> known;
+            synchronized (folder) {
+                entries = folder.entries;
+                known = folder.known;
+            }
+            entries.sort(Comparator.comparing(ManifestEntry::name, Arrays::compareUnsigned));
+            Reference node = lane.folder(entries);
+            parts.finished(folder, node, entries);
+            next.finished(folder, known);
+            byte[] name = folder.at.name();
+            SourceFolder above = folder.parent == null ? folder : folder.parent;
+            return ManifestEntry.directory(
+                    name, attributes(above, name, folder.stat, flags(folder)), node);
+        }
+
+        private int flags(SourceFolder folder) {
+            try {
+                return Posix.flags(open(folder), folder.path());
+            } catch (IOException e) {
+                return 0; // it may not be read, or it vanished, which was told
+            }
+        }
+    }
+}

@@ -1,0 +1,17 @@
+package io.holdfast.agent.files;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A file that a backup has listed, and must read.
+ *
+ * @param inode null when the file has one name
+ * @param before what the cache knows of an earlier state of the file
+ */
+@SuppressWarnings("ArrayRecordComponent")
+record UnreadFile(
+        SourceFolder folder,
+        byte[] name,
+        FileScanner.Stat stat,
+        @Nullable Inode inode,
+        FileCache.@Nullable Known before) {}

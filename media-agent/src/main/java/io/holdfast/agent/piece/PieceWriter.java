@@ -1,0 +1,236 @@
+package io.holdfast.agent.piece;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.Chunker;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.ManifestWriter;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.Sealer;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Chunking;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes one data piece of what a method reads. The writer cuts streams into chunks, seals them, sends those that the
+ * storage lacks, writes the manifest, and commits the piece. It knows no file system: a {@link Source} may read a tree
+ * of files, or a database's dump from a pipe.
+ *
+ * <p>A writer is used once. Each thread of the source has a {@link Lane} of its own.
+ */
+public final class PieceWriter {
+    private final Spec spec;
+    private final ClientKeys keys;
+    private final JobStorage storage;
+    private final JobMonitor monitor;
+    private final ChunkSink.Shared shared;
+    private final PartPieces parts;
+    private final List<Lane> lanes = new CopyOnWriteArrayList<>();
+
+    /**
+     * The piece to make.
+     *
+     * @param record the catalog's fields; the writer completes the size and {@code optional}
+     */
+    public record Spec(UUID job, CatalogRecord record, Chunking chunking) {}
+
+    /** A method's half of a backup: the reading. */
+    public interface Source {
+        /** Gives all data to the writer's lanes, and returns when no thread uses a lane any more. */
+        Contents readInto(PieceWriter writer) throws IOException;
+
+        /** Called when all data is durable at the storage. What this throws prevents the piece. */
+        default void beforeCommit() throws IOException {}
+    }
+
+    /**
+     * What a source has read. Bytes and files are all that the piece stands for, changed or not.
+     *
+     * @param top one file or one folder, with an empty name
+     */
+    public record Contents(ManifestEntry top, long bytes, long files) {}
+
+    /** How the storage answered the commit. */
+    public sealed interface Result {}
+
+    /** The piece is durable; {@code header} is the id of its PIECE frame. */
+    public record Committed(ChunkId header, ChunkId root, long bytes, long files)
+            implements Result {}
+
+    /** There is no piece, because the storage lacks these chunks. A new writer has to send them again. */
+    public record Lacking(List<ChunkId> chunks) implements Result {
+        /** Copies the list. */
+        public Lacking {
+            chunks = List.copyOf(chunks);
+        }
+    }
+
+    /** A writer that has sent nothing yet. */
+    public PieceWriter(
+            Spec spec,
+            ClientKeys keys,
+            JobStorage storage,
+            JobMonitor monitor,
+            PartPieces.Notes notes) {
+        this.spec = spec;
+        this.keys = keys;
+        this.storage = storage;
+        this.monitor = monitor;
+        this.shared = new ChunkSink.Shared(storage, monitor);
+        this.parts = new PartPieces(spec, keys, storage, monitor, notes, shared.unsent);
+        shared.onSent(parts::sent);
+    }
+
+    /**
+     * Lets the source read, and commits the piece.
+     *
+     * @throws CancellationException when the monitor was told to cancel; what {@link #parts} knows of is kept
+     * @throws IOException when the source or the storage failed; nothing was committed, unless only the answer to the
+     *     commit was lost
+     */
+    public Result write(Source source) throws IOException {
+        monitor.session(storage);
+        monitor.phase("send");
+        try {
+            Contents contents = source.readInto(this);
+            lanes.forEach(Lane::flush);
+            Lane last = lanes.isEmpty() ? newLane() : lanes.getFirst();
+            Reference root = last.manifest.root(contents.top());
+            last.sink.finish();
+            monitor.phase("commit");
+            storage.awaitDurable();
+            monitor.checkCancelled();
+            source.beforeCommit();
+            return commit(root, contents);
+        } catch (ChunkSink.Failed e) {
+            throw Objects.requireNonNull(e.getCause());
+        } catch (CancellationException e) {
+            parts.trySave();
+            throw e;
+        } finally {
+            lanes.forEach(lane -> lane.sink.close());
+        }
+    }
+
+    private Result commit(Reference root, Contents contents) throws IOException {
+        CatalogRecord record = spec.record();
+        SortedMap<String, String> optional = new TreeMap<>(record.optional());
+        optional.putIfAbsent("job", spec.job().toString());
+        optional.putIfAbsent("files", Long.toString(contents.files()));
+        optional.putIfAbsent("root", root.id().toString());
+        PieceHeader header =
+                PieceHeader.seal(
+                        record.with(contents.bytes(), optional),
+                        spec.job(),
+                        false,
+                        spec.chunking(),
+                        root,
+                        keys);
+        JobStorage.Committed answer = storage.commit(header.frame());
+        return answer.missing().isEmpty()
+                ? new Committed(header.id(), root.id(), contents.bytes(), contents.files())
+                : new Lacking(answer.missing());
+    }
+
+    /** Opens a lane for one thread of the source. A lane holds about 20 MB, until {@link #write} ends. */
+    public Lane newLane() {
+        Lane lane = new Lane();
+        lanes.add(lane);
+        return lane;
+    }
+
+    /** Keeps the work of an interrupted backup, as far as the source says what is under way. */
+    public PartPieces parts() {
+        return parts;
+    }
+
+    /**
+     * One thread's way into the piece; not thread-safe. A failure of the storage leaves a lane unchecked, so that a
+     * source cannot take it for a failure of what it reads. The source lets that pass up to {@link PieceWriter#write}.
+     */
+    public final class Lane {
+        private final ChunkSink sink = new ChunkSink(shared, new Sealer(keys));
+        private final ManifestWriter manifest = new ManifestWriter(sink::node);
+        private @Nullable Chunker chunker;
+
+        private Lane() {}
+
+        /**
+         * Takes a whole content that is too small to be cut; keeps no array.
+         *
+         * @param length from 1 to the chunking's smallest size
+         * @param before as for {@link #stream}
+         */
+        public KnownChunk small(byte[] plain, int length, Map<ByteBuffer, Reference> before) {
+            monitor.countRead(length);
+            return sink.data(plain, 0, length, before);
+        }
+
+        /**
+         * Reads a stream to its end, and leaves it open.
+         *
+         * @param before chunks that the storage has, by fingerprint: these are not sealed again
+         * @param chunks gets each chunk as soon as it is cut
+         * @return how many bytes the stream had
+         * @throws IOException when the stream failed
+         */
+        public long stream(
+                InputStream in, Map<ByteBuffer, Reference> before, List<KnownChunk> chunks)
+                throws IOException {
+            InputStream source = new Counted(in);
+            Chunker cutter = chunker;
+            if (cutter == null) {
+                cutter = new Chunker(spec.chunking(), source);
+                chunker = cutter;
+            } else {
+                cutter.reset(source);
+            }
+            long bytes = 0;
+            while (cutter.next()) {
+                chunks.add(sink.data(cutter.buffer(), cutter.offset(), cutter.length(), before));
+                bytes += cutter.length();
+            }
+            return bytes;
+        }
+
+        /** Writes the node of a folder, whose entries are sorted by name as unsigned bytes. */
+        public Reference folder(List<ManifestEntry> entries) throws IOException {
+            return manifest.directory(entries);
+        }
+
+        /** Sends what the lane has gathered. A thread calls this before it idles: nodes wait for every lane. */
+        public void flush() {
+            sink.flush();
+        }
+    }
+
+    /** A stream that counts what is read, and fails once the job is cancelled. */
+    private final class Counted extends FilterInputStream {
+        Counted(InputStream in) {
+            super(in);
+        }
+
+        @Override
+        public int read(byte[] into, int offset, int length) throws IOException {
+            monitor.checkCancelled();
+            int count = super.read(into, offset, length);
+            if (count > 0) {
+                monitor.countRead(count);
+            }
+            return count;
+        }
+    }
+}
