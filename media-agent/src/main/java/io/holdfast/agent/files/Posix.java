@@ -28,6 +28,9 @@ import java.util.List;
  *
  * <p>What changes an open file also takes a descriptor that {@link #O_PATH} opened, which is the only
  * kind that a symlink, a fifo or a device can have without being followed, waited for or started.
+ *
+ * <p>Longer than 700 lines because it is one flat list of system calls, each a few lines long, that share one way to
+ * link and to read {@code errno}. A reader looks up one call, and needs none of the others.
  */
 final class Posix {
     /** The current folder of the process, as a folder descriptor. */

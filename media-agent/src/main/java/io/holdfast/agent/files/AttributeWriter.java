@@ -1,0 +1,89 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.chunk.FileAttributes;
+import io.holdfast.chunk.ManifestEntry;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Gives restored files and folders their owner, extended attributes, mode and time, by descriptor. Thread-safe. */
+final class AttributeWriter {
+    private final JobMonitor monitor;
+    private final boolean root = Posix.isRoot();
+    private final AtomicBoolean ownersTold = new AtomicBoolean();
+
+    AttributeWriter(JobMonitor monitor) {
+        this.monitor = monitor;
+    }
+
+    /**
+     * Sets owner, attributes, mode and time of what is open, in the order that keeps them and opens
+     * nothing for a moment.
+     *
+     * @param existed whether it may have an access control list that the backup does not have
+     */
+    void set(int fd, byte[] path, ManifestEntry entry, boolean existed) throws Posix.Failure {
+        FileAttributes attributes = entry.attributes();
+        if (root) {
+            // Clears setuid and capabilities, so these come later.
+            Posix.fchown(fd, attributes.uid(), attributes.gid(), path);
+        } else {
+            tellOwners();
+        }
+        if (existed) {
+            dropAcls(fd, path, attributes);
+        }
+        // From the end: those of users first, which need a permission that the lists may take away.
+        attributes.xattrs().reversed().forEach((name, value) -> xattr(fd, path, name, value));
+        if (entry.type() != ManifestEntry.Type.SYMLINK) {
+            Posix.fchmod(fd, attributes.mode(), path);
+        }
+        Posix.futimens(fd, attributes.modified(), path);
+    }
+
+    private void tellOwners() {
+        if (ownersTold.compareAndSet(false, true)) {
+            monitor.warn("owners are not restored: the agent does not run as root");
+        }
+    }
+
+    private void xattr(int fd, byte[] path, String name, byte[] value) {
+        if (!FileScanner.isKept(name)) {
+            monitor.warning(path, "attribute " + name + " refused");
+            return;
+        }
+        try {
+            Posix.fsetxattr(fd, name, value, path);
+        } catch (Posix.Failure e) {
+            monitor.warning(path, "attribute not restored: " + e.getMessage());
+        }
+    }
+
+    /** Takes the lists away that the backup does not have. */
+    private static void dropAcls(int fd, byte[] path, FileAttributes attributes)
+            throws Posix.Failure {
+        if (!attributes.xattrs().containsKey(FileScanner.DEFAULT_ACL)) {
+            Posix.fremovexattr(fd, FileScanner.DEFAULT_ACL, path);
+        }
+        if (!attributes.xattrs().containsKey(FileScanner.ACCESS_ACL)) {
+            try {
+                // A list of the mode alone is none, and the mode is set in the same moment: without
+                // the list, the group would for a moment have all that any of its members had.
+                Posix.fsetxattr(fd, FileScanner.ACCESS_ACL, minimalAcl(attributes.mode()), path);
+            } catch (Posix.Failure e) {
+                if (e.errno() != Posix.EOPNOTSUPP) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** Version 2; owner, group and others, each as u16 tag, u16 rights, u32 no id. */
+    private static byte[] minimalAcl(int mode) {
+        ByteBuffer acl = ByteBuffer.allocate(28).order(ByteOrder.LITTLE_ENDIAN).putInt(2);
+        acl.putShort((short) 0x01).putShort((short) (mode >> 6 & 7)).putInt(-1);
+        acl.putShort((short) 0x04).putShort((short) (mode >> 3 & 7)).putInt(-1);
+        return acl.putShort((short) 0x20).putShort((short) (mode & 7)).putInt(-1).array();
+    }
+}

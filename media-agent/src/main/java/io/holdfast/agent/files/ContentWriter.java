@@ -1,0 +1,374 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.Opener;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.standard.Overwrite;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Fetches the chunks of files, verifies them, and writes the files into a restore's target. A file gets its name only
+ * when it is whole and has its attributes. One for each thread; not thread-safe.
+ */
+final class ContentWriter implements AutoCloseable {
+    private static final String DAMAGED = ".holdfast-damaged";
+    private static final int SLICE_CHUNKS = 1024;
+    private static final int HOLE_BYTES = 64 << 10;
+    private static final byte[] ZEROS = new byte[1 << 20];
+
+    private final RestoreState state;
+    private final RestoreJob.Spec spec;
+    private final JobMonitor monitor;
+    private final AttributeWriter attributes;
+    private final FlagWriter flags;
+    private final JobStorage storage;
+    private final TargetFolders folders;
+    private final Opener opener = new Opener();
+    private @Nullable Open open;
+
+    ContentWriter(
+            RestoreState state,
+            JobStorage storage,
+            int target,
+            AttributeWriter attributes,
+            FlagWriter flags) {
+        this.state = state;
+        this.spec = state.spec();
+        this.monitor = state.monitor();
+        this.attributes = attributes;
+        this.flags = flags;
+        this.storage = storage;
+        this.folders = new TargetFolders(target, state::temporaryName);
+    }
+
+    /** A file being written. */
+    private static final class Open {
+        final FileTask task;
+        final int fd;
+        final TargetFolders.Place place;
+        final FileChannel channel;
+        long position;
+        long dataBytes;
+        int holes;
+        boolean endsInHole;
+
+        Open(FileTask task, int fd, TargetFolders.Place place) throws IOException {
+            this.task = task;
+            this.fd = fd;
+            this.place = place;
+            this.channel =
+                    FileChannel.open(TargetFolders.byDescriptor(fd), StandardOpenOption.WRITE);
+        }
+
+        /** How many bytes of content follow here, past a hole that begins here. */
+        long untilHole() {
+            List<ManifestEntry.Hole> all = task.entry().holes();
+            if (holes < all.size() && all.get(holes).offset() == position) {
+                position += all.get(holes).length();
+                holes++;
+            }
+            return holes < all.size() ? all.get(holes).offset() - position : Long.MAX_VALUE;
+        }
+    }
+
+    /** Writes these files. A failure that concerns one file alone is logged, and the others go on. */
+    void batch(List<FileTask> files) throws IOException {
+        // Positions of the batch: every chunk of every file, in order.
+        List<FileTask> withContent = new ArrayList<>();
+        for (FileTask file : files) {
+            if (file.entry().content().isEmpty()) {
+                if (begin(file)) {
+                    finish();
+                }
+            } else {
+                withContent.add(file);
+            }
+        }
+        int fileAt = 0;
+        int chunkAt = 0;
+        while (fileAt < withContent.size()) {
+            List<Reference> chunks = new ArrayList<>();
+            List<ChunkId> ids = new ArrayList<>();
+            List<int[]> places = new ArrayList<>();
+            int f = fileAt;
+            int c = chunkAt;
+            while (f < withContent.size() && ids.size() < SLICE_CHUNKS) {
+                List<Reference> content = withContent.get(f).entry().content();
+                try {
+                    chunks.add(content.get(c));
+                    ids.add(chunks.getLast().id());
+                } catch (UncheckedIOException e) {
+                    if (ids.isEmpty()) {
+                        throughDamagedList(
+                                withContent.get(f), c, Objects.requireNonNull(e.getCause()));
+                        f++;
+                        c = 0;
+                        continue;
+                    }
+                    break; // first what comes before
+                }
+                places.add(new int[] {f, c});
+                c++;
+                if (c == content.size()) {
+                    f++;
+                    c = 0;
+                }
+            }
+            int[] done = {0};
+            try {
+                storage.read(
+                        ids,
+                        (id, frame) -> {
+                            int[] place = places.get(done[0]);
+                            Reference chunk = chunks.get(done[0]);
+                            done[0]++;
+                            chunk(withContent.get(place[0]), place[1], chunk, frame);
+                        });
+                fileAt = f;
+                chunkAt = c;
+            } catch (IOException e) {
+                monitor.checkCancelled();
+                String damage = PieceReader.damage(e);
+                if (damage == null || done[0] >= places.size()) {
+                    throw e;
+                }
+                int[] place = places.get(done[0]);
+                FileTask file = withContent.get(place[0]);
+                if (place[1] == 0) {
+                    begin(file);
+                }
+                damaged(file, damage);
+                fileAt = place[0] + 1;
+                chunkAt = 0;
+            }
+        }
+    }
+
+    /** The list of a file's chunks is damaged from {@code chunk} on. */
+    private void throughDamagedList(FileTask file, int chunk, IOException e) throws IOException {
+        String damage = PieceReader.damage(e);
+        if (damage == null) {
+            throw e;
+        }
+        if (chunk == 0) {
+            begin(file);
+        }
+        damaged(file, damage);
+    }
+
+    /** One chunk of a file; a failure that concerns the file alone is told and does not throw. */
+    private void chunk(FileTask file, int index, Reference id, byte[] frame) throws IOException {
+        monitor.checkCancelled();
+        monitor.checkBytes();
+        if (index == 0 && !begin(file)) {
+            return;
+        }
+        Open at = open;
+        if (at == null || at.task != file) {
+            return; // failed before, which was told
+        }
+        byte[] plain;
+        try {
+            plain = opener.data(id, frame);
+        } catch (StoreException.Corrupt e) {
+            damaged(file, String.valueOf(e.getMessage()));
+            return;
+        }
+        try {
+            write(at, plain);
+            if (index == file.entry().content().size() - 1) {
+                finish();
+            }
+        } catch (IOException e) {
+            if (String.valueOf(e.getMessage()).contains("No space left")) {
+                throw new JobFailed(
+                        "The target is full at "
+                                + PathBytes.text(file.path())
+                                + "; what was restored stays. Free space, then restore again");
+            }
+            drop(file, "not restored: " + FileScanner.reason(e));
+        }
+    }
+
+    private boolean begin(FileTask file) throws IOException {
+        abandon();
+        try {
+            TargetFolders.Place place = folders.place(file.path(), true);
+            int fd =
+                    Posix.openat(
+                            place.folder(),
+                            place.name(),
+                            Posix.O_WRONLY | Posix.O_CREAT | Posix.O_EXCL | Posix.O_NOFOLLOW,
+                            0600);
+            try {
+                // Some flags can be set on empty files alone.
+                flags.setFirst(fd, file.path(), file.entry());
+                monitor.holes(file.entry().holes().size());
+                open = new Open(file, fd, place);
+                return true;
+            } catch (IOException e) {
+                Posix.close(fd);
+                TargetFolders.discard(place, false);
+                throw e;
+            }
+        } catch (IOException e) {
+            state.failed(file.entry());
+            monitor.error(file.path(), "not restored: " + FileScanner.reason(e));
+            return false;
+        }
+    }
+
+    /** Writes a chunk, or the part of it that is the file's, between the holes. */
+    private void write(Open at, byte[] plain) throws IOException {
+        ManifestEntry entry = at.task.entry();
+        boolean alone = entry.content().size() > 1;
+        int from = alone ? 0 : Math.min(entry.offset(), plain.length);
+        int to = alone ? plain.length : (int) Math.min(plain.length, from + entry.dataBytes());
+        boolean hole = to - from >= HOLE_BYTES && isZero(plain, from, to);
+        at.endsInHole = hole;
+        at.dataBytes += to - from;
+        monitor.countRead(to - from);
+        while (from < to) {
+            int length = (int) Math.min(to - from, at.untilHole());
+            ByteBuffer buffer = ByteBuffer.wrap(plain, from, length);
+            long position = at.position;
+            while (!hole && buffer.hasRemaining()) {
+                position += at.channel.write(buffer, position);
+            }
+            at.position += length;
+            from += length;
+        }
+        state.wrote();
+    }
+
+    /** The file is whole: attributes, and its name. */
+    private void finish() throws IOException {
+        Open at = open;
+        if (at == null) {
+            return;
+        }
+        FileTask file = at.task;
+        ManifestEntry entry = file.entry();
+        if (at.dataBytes != entry.dataBytes()) {
+            damaged(
+                    file,
+                    "its chunks hold " + at.dataBytes + " bytes instead of " + entry.dataBytes());
+            return;
+        }
+        try {
+            at.channel.close();
+            if (at.endsInHole || at.position < entry.size()) {
+                Posix.ftruncate(at.fd, entry.size(), file.path());
+            }
+            attributes.set(at.fd, file.path(), entry, false);
+            if (FlagWriter.hasLast(entry)) {
+                flags.setLater(file.at(), entry, Posix.fstat(at.fd, file.path()));
+            }
+            if (spec.overwrite() == Overwrite.OLDER) {
+                FileScanner.Stat now = Existing.at(folders, file.path());
+                if (now != null && Existing.stays(Overwrite.OLDER, entry, now)) {
+                    state.failed(entry); // nothing may become a link to it
+                    monitor.countUnchanged();
+                    abandon();
+                    return;
+                }
+            }
+            folders.publish(at.place, file.path(), spec.overwrite().replaces(), false);
+            Posix.close(at.fd);
+            open = null;
+            monitor.countFile();
+        } catch (IOException e) {
+            drop(file, "not restored: " + FileScanner.reason(e));
+        }
+    }
+
+    /** Keeps what came before the damaged chunk beside the file's name. */
+    private void damaged(FileTask file, String why) {
+        state.failed(file.entry());
+        Open at = open;
+        String kept = "nothing of it is kept";
+        if (at != null && at.task == file) {
+            byte[] aside = concat(TargetFolders.last(file.path()), TargetFolders.utf8(DAMAGED));
+            try {
+                int folder = folders.open(TargetFolders.parent(file.path()));
+                if (at.position > 0 && PathBytes.isSafeName(aside)) {
+                    Posix.renameat(at.place.folder(), at.place.name(), folder, aside);
+                    kept = "its first " + at.position + " bytes are in " + PathBytes.text(aside);
+                } else {
+                    Posix.unlinkat(at.place.folder(), at.place.name(), false);
+                }
+            } catch (Posix.Failure e) {
+                kept = "its rest could not be set aside: " + e.getMessage();
+            }
+            close(at);
+        }
+        monitor.error(file.path(), "damaged: " + why + "; " + kept);
+    }
+
+    private void drop(FileTask file, String why) {
+        state.failed(file.entry());
+        monitor.error(file.path(), why);
+        abandon();
+    }
+
+    /** Removes a file that is not whole. */
+    private void abandon() {
+        Open at = open;
+        if (at != null) {
+            try {
+                Posix.unlinkat(at.place.folder(), at.place.name(), false);
+            } catch (Posix.Failure e) {
+                monitor.warning(at.task.path(), "an incomplete file stays: " + e.getMessage());
+            }
+            close(at);
+        }
+    }
+
+    private void close(Open at) {
+        try {
+            at.channel.close();
+        } catch (IOException e) {
+            monitor.warning(at.task.path(), FileScanner.reason(e));
+        }
+        Posix.close(at.fd);
+        open = null;
+    }
+
+    @Override
+    public void close() {
+        abandon();
+        folders.close();
+        opener.close();
+    }
+
+    private static byte[] concat(byte[] a, byte[] b) {
+        byte[] both = Arrays.copyOf(a, a.length + b.length);
+        System.arraycopy(b, 0, both, a.length, b.length);
+        return both;
+    }
+
+    private static boolean isZero(byte[] bytes, int from, int to) {
+        for (int at = from; at < to; at += ZEROS.length) {
+            int length = Math.min(ZEROS.length, to - at);
+            if (!Arrays.equals(bytes, at, at + length, ZEROS, 0, length)) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

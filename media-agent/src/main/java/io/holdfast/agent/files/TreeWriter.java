@@ -1,0 +1,375 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.standard.Overwrite;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Walks the manifest of a piece from the top, and builds its tree in a restore's target. The walk makes folders and
+ * special files itself, gives plain files to a {@link WriteQueue}, and further names to {@link HardLinks}. Folders get
+ * their attributes last, deepest first. Used once, by one thread.
+ */
+final class TreeWriter {
+    private static final byte[] HERE = {};
+
+    private final RestoreState state;
+    private final RestoreJob.Spec spec;
+    private final JobMonitor monitor;
+    private final AttributeWriter attributes;
+    private final FlagWriter flags;
+    private final WriteQueue queue;
+    private final HardLinks links;
+    private final PieceReader piece;
+    private final int target;
+    private final TargetFolders folders;
+    private final Include include;
+    private final FirstNames firstNames = new FirstNames();
+
+    /** Whether the target itself stays as it is. */
+    private final boolean keepsTop;
+
+    /** Whether folders that were there do, too. */
+    private final boolean keepsFolders;
+
+    private final List<Made> complete = new ArrayList<>();
+    private long waiting;
+    private long completeKilobytes;
+
+    /**
+     * A file or folder that stands in the target.
+     *
+     * @param found how it was when it was made, or found: to know it again
+     * @param existed whether it was there before
+     */
+    private record Made(TreePath at, ManifestEntry entry, FileScanner.Stat found, boolean existed) {
+        int kilobytes() {
+            return RestoreJob.kilobytes(entry);
+        }
+
+        byte[] path() {
+            return at.bytes();
+        }
+    }
+
+    /** A folder whose files are under way, and the folders in it that were made; some are done. */
+    private static final class Level {
+        private final Made folder;
+        private final List<Made> below;
+        private int done;
+
+        Level(Made folder, List<Made> below) {
+            this.folder = folder;
+            this.below = below;
+        }
+    }
+
+    /**
+     * @param target descriptor of the target; the caller closes it
+     * @param empty whether the target holds nothing yet
+     */
+    TreeWriter(
+            RestoreState state,
+            JobStorage storage,
+            PieceReader piece,
+            int target,
+            boolean empty,
+            Include include) {
+        this.state = state;
+        this.spec = state.spec();
+        this.monitor = state.monitor();
+        this.attributes = new AttributeWriter(monitor);
+        this.flags = new FlagWriter(state);
+        this.queue =
+                new WriteQueue(
+                        state, () -> new ContentWriter(state, storage, target, attributes, flags));
+        this.links = new HardLinks(state, target, firstNames);
+        this.keepsFolders =
+                spec.overwrite() == Overwrite.NEVER || spec.overwrite() == Overwrite.OLDER;
+        this.keepsTop = !empty && (keepsFolders || !spec.from().isEmpty());
+        this.include = include;
+        this.piece = piece;
+        this.target = target;
+        this.folders = new TargetFolders(target, state::temporaryName);
+    }
+
+    /** Restores what is wanted of {@code top}, which stands for the target. */
+    void run(ManifestEntry top) throws IOException {
+        queue.startWorkers();
+        try (folders) {
+            try {
+                if (top.type() == ManifestEntry.Type.DIRECTORY) {
+                    FileScanner.Stat found = Posix.fstat(target, HERE);
+                    tree(new Made(TreePath.TOP, top, found, true));
+                } else {
+                    single(top);
+                }
+                queue.hand();
+                include.tellWhatWasNotFound(monitor);
+            } catch (UncheckedIOException e) {
+                state.fail(Objects.requireNonNull(e.getCause()));
+            } catch (IOException | RuntimeException e) {
+                state.fail(e);
+            }
+            settle();
+            flags.setLast(folders, true);
+        }
+    }
+
+    /**
+     * Finishes the folders that are complete, and forgets them. Ends the workers for that: no file
+     * may be under way, and their workshops change the times of folders.
+     */
+    private void settle() throws IOException {
+        queue.endWorkers();
+        links.make(folders);
+        folders.close();
+        finishFolders();
+    }
+
+    /** A piece of a single file: below the target, under its own name. */
+    private void single(ManifestEntry top) throws IOException {
+        byte[] path = RestoreJob.nameOfSingle(piece);
+        if (include.wants(path)) {
+            other(TreePath.TOP.child(path), top);
+        }
+    }
+
+    /** Files before folders, and each folder with all that is in it before the next. */
+    private void tree(Made top) throws IOException {
+        Deque<Level> levels = new ArrayDeque<>();
+        levels.push(new Level(top, folder(top)));
+        while (!levels.isEmpty()) {
+            state.checkRunning();
+            Level level = levels.element();
+            if (level.done < level.below.size()) {
+                int ahead = Math.min(level.below.size(), level.done + 32);
+                piece.fetchAhead(
+                        level.below.subList(level.done, ahead).stream().map(Made::entry).toList());
+                Made next = level.below.get(level.done++);
+                levels.push(new Level(next, folder(next)));
+                continue;
+            }
+            levels.pop();
+            for (Made below : level.below) {
+                waiting -= below.kilobytes();
+            }
+            if (!levels.isEmpty() || include.everything()) {
+                complete.add(level.folder);
+                completeKilobytes += level.folder.kilobytes();
+            }
+            settleWhatIsMuch();
+        }
+    }
+
+    private void settleWhatIsMuch() throws IOException {
+        if (completeKilobytes + links.waiting() >= RestoreJob.SETTLE_AFTER) {
+            completeKilobytes = 0;
+            queue.hand();
+            settle();
+            flags.setLast(folders, false);
+            queue.startWorkers();
+        }
+    }
+
+    /** Takes up the files of a folder, and makes the folders in it, which it returns. */
+    private List<Made> folder(Made folder) throws IOException {
+        List<Made> below = new ArrayList<>();
+        byte[] path = folder.path();
+        try {
+            if (folder.existed() && spec.overwrite() != Overwrite.REFUSE) {
+                sweep(path);
+            }
+            for (ManifestEntry entry : piece.entries(folder.entry())) {
+                state.checkRunning();
+                monitor.entry();
+                byte[] name = PathBytes.join(path, entry.name());
+                if (!PathBytes.isSafeName(entry.name())) {
+                    monitor.error(name, "refused: this is not the name of a file");
+                    continue;
+                }
+                boolean wanted = include.wants(name);
+                TreePath at = folder.at().child(entry.name());
+                if (entry.type() == ManifestEntry.Type.DIRECTORY) {
+                    Made made = wanted || include.leadsTo(name) ? makeFolder(at, entry) : null;
+                    if (made != null) {
+                        below.add(made);
+                        waiting += made.kilobytes();
+                    }
+                } else if (wanted) {
+                    other(at, entry);
+                    settleWhatIsMuch(); // one folder may hold millions of names of one file
+                }
+            }
+        } catch (UncheckedIOException e) {
+            damagedFolder(path, Objects.requireNonNull(e.getCause()));
+        } catch (IOException e) {
+            damagedFolder(path, e);
+        }
+        return below;
+    }
+
+    private void sweep(byte[] path) {
+        try {
+            Leftovers.remove(folders.open(path), path);
+        } catch (Posix.Failure e) {
+            // Somebody has moved the folder: each thing that is to be in it says so.
+        }
+    }
+
+    private void damagedFolder(byte[] path, IOException e) throws IOException {
+        String damage = PieceReader.damage(e);
+        if (damage == null) {
+            throw e;
+        }
+        monitor.error(path, "the list of this folder is damaged, rest left out: " + damage);
+    }
+
+    private @Nullable Made makeFolder(TreePath at, ManifestEntry entry) {
+        byte[] path = at.bytes();
+        if (at.depth() > RestoreJob.MAX_DEPTH || waiting >= RestoreJob.MAX_WAITING) {
+            String why =
+                    at.depth() > RestoreJob.MAX_DEPTH
+                            ? "it is more than " + RestoreJob.MAX_DEPTH + " folders deep"
+                            : "folders that wait to be filled take more than "
+                                    + RestoreJob.MAX_WAITING
+                                    + " kB of memory; restore it by its path";
+            monitor.error(path, "folder not restored, nor what is in it: " + why);
+            return null;
+        }
+        try {
+            Made folder = spec.overwrite() == Overwrite.REFUSE ? null : existing(at, path, entry);
+            return folder == null ? newFolder(at, path, entry) : folder;
+        } catch (Posix.Failure e) {
+            monitor.error(path, "folder not restored, nor what is in it: " + e.getMessage());
+            return null;
+        }
+    }
+
+    private @Nullable Made existing(TreePath at, byte[] path, ManifestEntry entry)
+            throws Posix.Failure {
+        try {
+            return new Made(at, entry, Posix.fstat(folders.open(path), path), true);
+        } catch (Posix.Failure e) {
+            if (e.errno() == Posix.ENOENT) {
+                return null;
+            }
+            throw e;
+        }
+    }
+
+    private Made newFolder(TreePath at, byte[] path, ManifestEntry entry) throws Posix.Failure {
+        TargetFolders.Place place = folders.place(path, false);
+        Posix.mkdirat(place.folder(), place.name(), 0700);
+        try {
+            FileScanner.Stat found = Posix.stat(place.folder(), place.name());
+            folders.publish(place, path, false, true);
+            return new Made(at, entry, found, false);
+        } catch (Posix.Failure e) {
+            TargetFolders.discard(place, true);
+            throw e;
+        }
+    }
+
+    private void other(TreePath at, ManifestEntry entry) throws IOException {
+        if (entry.type() == ManifestEntry.Type.SOCKET) {
+            // Not made, and so no first name: a hard link would get whatever stands there.
+            return;
+        }
+        try {
+            if (spec.overwrite() != Overwrite.REFUSE
+                    && Existing.stays(spec.overwrite(), entry, at, folders, firstNames)) {
+                monitor.countUnchanged();
+                return;
+            }
+        } catch (Posix.Failure e) {
+            state.failed(entry);
+            monitor.error(at.bytes(), "not restored: " + e.getMessage());
+            return;
+        }
+        if (links.takes(at, entry)) {
+            return;
+        }
+        if (entry.type() == ManifestEntry.Type.FILE) {
+            queue.gather(new FileTask(at, entry));
+        } else {
+            special(at.bytes(), entry);
+        }
+    }
+
+    private void special(byte[] path, ManifestEntry entry) {
+        try {
+            TargetFolders.Place place = folders.place(path, true);
+            make(place, entry);
+            try {
+                int fd =
+                        Posix.openat(
+                                place.folder(), place.name(), Posix.O_PATH | Posix.O_NOFOLLOW, 0);
+                try {
+                    attributes.set(fd, path, entry, false);
+                } finally {
+                    Posix.close(fd);
+                }
+                folders.publish(place, path, spec.overwrite().replaces(), false);
+            } catch (Posix.Failure e) {
+                TargetFolders.discard(place, false);
+                throw e;
+            }
+            monitor.countFile();
+        } catch (Posix.Failure e) {
+            state.failed(entry);
+            boolean privileged =
+                    e.errno() == Posix.EPERM
+                            && (entry.type() == ManifestEntry.Type.CHARACTER_DEVICE
+                                    || entry.type() == ManifestEntry.Type.BLOCK_DEVICE);
+            if (privileged) {
+                monitor.warning(path, "device not restored, it needs root: " + e.getMessage());
+            } else {
+                monitor.error(path, "not restored: " + e.getMessage());
+            }
+        }
+    }
+
+    private void make(TargetFolders.Place place, ManifestEntry entry) throws Posix.Failure {
+        int folder = place.folder();
+        byte[] name = place.name();
+        switch (entry.type()) {
+            case SYMLINK -> Posix.symlinkat(entry.linkTarget(), folder, name);
+            case FIFO -> Posix.mknodat(folder, name, Posix.S_IFIFO | 0600, 0);
+            case CHARACTER_DEVICE ->
+                    Posix.mknodat(folder, name, Posix.S_IFCHR | 0600, entry.device());
+            case BLOCK_DEVICE -> Posix.mknodat(folder, name, Posix.S_IFBLK | 0600, entry.device());
+            case SOCKET, FILE, DIRECTORY -> throw new IllegalArgumentException("" + entry);
+        }
+    }
+
+    private void finishFolders() {
+        for (Made folder : complete) {
+            byte[] path = folder.path();
+            try {
+                int fd = folders.open(path);
+                boolean stays =
+                        path.length == 0
+                                ? keepsTop
+                                : folder.existed() && (keepsFolders || !include.wants(path));
+                if (!stays && state.isSame(path, folder.found(), Posix.fstat(fd, path))) {
+                    attributes.set(fd, path, folder.entry(), folder.existed());
+                    flags.setFirst(fd, path, folder.entry());
+                    flags.setLater(folder.at(), folder.entry(), folder.found());
+                }
+            } catch (Posix.Failure e) {
+                monitor.error(path, "attributes not restored: " + e.getMessage());
+            }
+        }
+        complete.clear();
+    }
+}
