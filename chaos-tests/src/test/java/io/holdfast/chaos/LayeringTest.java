@@ -264,6 +264,24 @@ class LayeringTest {
     }
 
     @Test
+    void aMethodOfTheAgentNeedsNoFiles() {
+        noClasses()
+                .that()
+                .resideInAnyPackage(in("agent.piece"), in("agent.method"))
+                .should()
+                .dependOnClassesThat(resideInAnyPackage(in("agent.files"), "java.nio.file.."))
+                .because("a database or a device is backed up without a file system")
+                .check(product);
+        noClasses()
+                .that()
+                .resideInAPackage(in("agent.piece"))
+                .should()
+                .dependOnClassesThat(resideInAPackage(in("agent.method")))
+                .because("a piece is written and read in one way, whichever method asks")
+                .check(product);
+    }
+
+    @Test
     void theAgentOnlyListensUntilAJobIsOrdered() {
         noClasses()
                 .that()

@@ -4,7 +4,10 @@ import io.grpc.Channel;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.epoch.EpochGuard;
+import io.holdfast.agent.files.FilesMethod;
 import io.holdfast.agent.files.ListJob;
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.method.Methods;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.RemoteStorage;
@@ -20,7 +23,6 @@ import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.ListEntry;
 import io.holdfast.agent.proto.v1.ListOrder;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
-import io.holdfast.agent.proto.v1.Method;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.PushReply;
@@ -115,17 +117,26 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             String version,
             InstantSource clock) {}
 
-    /** A service; jobs that ran when the agent died are finished now. */
+    /** A service for files alone; jobs that ran when the agent died are finished now. */
     public MediaAgentService(Options options) throws IOException {
+        this(options, List.of());
+    }
+
+    /** A service that has these methods besides the one for files. */
+    public MediaAgentService(Options options, List<Method> others) throws IOException {
         this.options = options;
         this.check =
                 new ContextCheck(options.identity().cluster(), options.guard(), options.alarms());
         Files.createDirectories(cacheFolder());
+        Method files =
+                new FilesMethod(
+                        options.version(), cacheFolder(), options.workers(), options.clock());
+        Methods methods = new Methods(files, others);
         this.book = JobBook.open(options.dataDir().resolve("jobs"));
         this.orders =
                 new Orders(
                         options,
-                        cacheFolder(),
+                        methods,
                         new HookedBackups(new Hooks(options.dataDir().resolve("hooks")), book));
     }
 
@@ -133,12 +144,15 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         return options.dataDir().resolve("cache");
     }
 
-    private List<Method> methods() {
+    private List<io.holdfast.agent.proto.v1.Method> methods() {
         return List.of(method("READ"), method("WRITE"), method("LIST"));
     }
 
-    private Method method(String name) {
-        return Method.newBuilder().setName(name).setVersion(options.version()).build();
+    private io.holdfast.agent.proto.v1.Method method(String name) {
+        return io.holdfast.agent.proto.v1.Method.newBuilder()
+                .setName(name)
+                .setVersion(options.version())
+                .build();
     }
 
     @Override
@@ -432,7 +446,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             job = Wire.uuid(ticket.getJob(), "job id");
             storageId = ticket.getStorage();
             Identifier input = Identifier.parse(order.getInput());
-            Orders.requireMethod(input, "READ", "input of a list");
+            Orders.requireDirection(input, "READ", "input of a list");
             storage = Orders.requireStorage(input, "input");
             header = Wire.chunkId(order.getPieceHeader());
         } catch (RuntimeException e) {

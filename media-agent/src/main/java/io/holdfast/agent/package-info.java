@@ -3,7 +3,7 @@
  *
  * <p>{@link io.holdfast.agent.AgentMain} starts it from an {@link io.holdfast.agent.AgentConfig};
  * {@link io.holdfast.agent.MediaAgentService} takes orders from the cluster's servers (the contract
- * is {@code agent.proto}) and runs them as jobs of {@code io.holdfast.agent.files}. Outcomes are kept
+ * is {@code agent.proto}) and gives each to the {@link io.holdfast.agent.method.Method} that it names. Outcomes are kept
  * in the {@link io.holdfast.agent.JobBook} until the server has acknowledged them.
  */
 @NullMarked

@@ -3,6 +3,7 @@ package io.holdfast.agent;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.holdfast.agent.epoch.EpochGuard;
+import io.holdfast.agent.method.Method;
 import io.holdfast.agent.proto.v1.AcknowledgeRequest;
 import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.agent.proto.v1.JobEvent;
@@ -62,6 +63,7 @@ public final class AgentFixture implements AutoCloseable {
     public final StorageService storage;
     public final GrpcServerHost storageHost;
     public final EpochGuard agentGuard;
+    private final List<Method> methods;
     private final ChannelCache channels;
     private final ChannelCache nodeChannels;
     public MediaAgentService service;
@@ -69,7 +71,8 @@ public final class AgentFixture implements AutoCloseable {
     private ManagedChannel node;
     private int port;
 
-    public AgentFixture(Path dir, ChunkStore store) throws Exception {
+    public AgentFixture(Path dir, ChunkStore store, Method... methods) throws Exception {
+        this.methods = List.of(methods);
         this.dir = dir;
         this.store = store;
         Files.createDirectories(dir.resolve("storage"));
@@ -109,7 +112,8 @@ public final class AgentFixture implements AutoCloseable {
                                 dir.resolve("agent"),
                                 2,
                                 "test",
-                                AHEAD));
+                                AHEAD),
+                        methods);
         agentHost =
                 GrpcServerHost.builder(agentTls)
                         .listen(new InetSocketAddress("127.0.0.1", 0))

@@ -1,9 +1,9 @@
 /**
- * Files in and out: the methods READ, WRITE and LIST of the agent.
+ * Files in and out: the agent's first method ({@link io.holdfast.agent.files.FilesMethod}).
  *
  * <p>A backup ({@link io.holdfast.agent.files.BackupJob}) is one walk of the tree by a few equal
- * workers. Each takes a directory to list or a file to read, names chunks, asks the storage in
- * batches which it lacks, and sends only those; whoever finishes the last entry of a directory
+ * workers. Each takes a directory to list or a file to read, and gives what it reads to a
+ * {@link io.holdfast.agent.piece.PieceWriter}; whoever finishes the last entry of a directory
  * writes its manifest node. {@link io.holdfast.agent.files.FileCache} remembers what did not change.
  * A restore ({@link io.holdfast.agent.files.RestoreJob}) walks the manifest from the top, and never
  * leaves its target. Both take every step from an open folder ({@code OpenFolders}) and follow no

@@ -1,0 +1,82 @@
+package io.holdfast.agent.method;
+
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.piece.PieceWriter;
+import io.holdfast.agent.proto.v1.BackupOrder;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.RestoreOrder;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Identifier;
+import java.io.IOException;
+import java.util.UUID;
+
+/**
+ * One kind of data that an agent can back up and restore. Thread-safe: several jobs use one method at once.
+ *
+ * <p>{@link #source} and {@link #target} run while the node waits for an answer. They check the order, throw {@code
+ * Errors.refused} when it is wrong, and touch nothing. The {@link Transfer} does the work when it is the job's turn.
+ */
+public interface Method {
+    /** The word that chooses this method, as the first parameter of an identifier. */
+    String name();
+
+    /** The version that the agent tells of this method. */
+    String version();
+
+    /** The parameters that the input of a backup may have. */
+    Parameters sourceParameters();
+
+    /** The parameters that the output of a restore may have. */
+    Parameters targetParameters();
+
+    /** Prepares to read what the backup's input names. */
+    Transfer source(Backup backup);
+
+    /** Prepares to write what the restore's output names. */
+    Transfer target(Restore restore);
+
+    /**
+     * A backup that a node has ordered.
+     *
+     * @param piece the piece to make
+     * @param keys seal the piece
+     * @param incremental whether the method may skip what it knows to be unchanged
+     * @param order the rest of what the node said
+     */
+    record Backup(
+            Identifier input,
+            PieceWriter.Spec piece,
+            ClientKeys keys,
+            boolean incremental,
+            Epoch epoch,
+            BackupOrder order) {}
+
+    /**
+     * A restore that a node has ordered.
+     *
+     * @param header id of the PIECE frame
+     * @param key opens the piece
+     * @param order the rest of what the node said; in a dry run the method must change nothing
+     */
+    record Restore(
+            Identifier output,
+            UUID job,
+            UUID piece,
+            ChunkId header,
+            PieceKey key,
+            RestoreOrder order) {}
+
+    /** Moves the data of one job. */
+    interface Transfer {
+        /**
+         * Does the work, and says how it ended. An exception fails the job.
+         *
+         * @param storage an open session, which the caller closes
+         */
+        Outcome.Builder run(JobStorage storage, JobMonitor monitor) throws IOException;
+    }
+}

@@ -1,0 +1,31 @@
+package io.holdfast.agent.method;
+
+import io.holdfast.standard.Identifier;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The parameters that a method takes in an identifier.
+ *
+ * @param words those that stand alone, like {@code one-file-system}
+ * @param keys those that have a value, like {@code source} in {@code source:/home}
+ */
+public record Parameters(List<String> words, List<String> keys) {
+    /** Copies the lists. */
+    public Parameters {
+        words = List.copyOf(words);
+        keys = List.copyOf(keys);
+    }
+
+    boolean takes(Identifier.Param param) {
+        return switch (param) {
+            case Identifier.Param.Positional(String word) -> words.contains(word);
+            case Identifier.Param.KeyValue(String key, _) -> keys.contains(key);
+        };
+    }
+
+    /** All parameters, as people write them. */
+    List<String> forms() {
+        return Stream.concat(words.stream(), keys.stream().map(key -> key + ":VALUE")).toList();
+    }
+}
