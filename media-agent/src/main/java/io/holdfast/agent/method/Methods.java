@@ -37,13 +37,9 @@ public final class Methods {
         return checked(input, Method::sourceParameters);
     }
 
-    /** The method that writes the output of a restore. */
+    /** The method that writes the output of a restore. Refuses an unknown method or parameter by name. */
     public Method forTarget(Identifier output) {
-        return named(output).orElse(usual);
-    }
-
-    private Optional<Method> named(Identifier identifier) {
-        return firstWord(identifier).map(byName::get);
+        return checked(output, Method::targetParameters);
     }
 
     private static Optional<String> firstWord(Identifier identifier) {
@@ -54,7 +50,7 @@ public final class Methods {
     }
 
     private Method checked(Identifier identifier, Function<Method, Parameters> side) {
-        Optional<Method> named = named(identifier);
+        Optional<Method> named = firstWord(identifier).map(byName::get);
         Method method = named.orElse(usual);
         Parameters known = side.apply(method);
         for (int i = named.isPresent() ? 1 : 0; i < identifier.params().size(); i++) {

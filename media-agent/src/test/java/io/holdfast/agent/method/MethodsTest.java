@@ -119,6 +119,20 @@ class MethodsTest {
     }
 
     @Test
+    void aRestoreTakesWhatANodeSaysAndNothingElse() {
+        JobOrder backup = backup("READ", source.toString());
+        Outcome made = completed(backup);
+        String target = dir.resolve("target").toString();
+        assertThatThrownBy(() -> fixture.run(restore(backup, made, "WRITE:SETTINGS", target)))
+                .hasMessageContaining("no method 'SETTINGS'");
+        assertThatThrownBy(() -> fixture.run(restore(backup, made, "WRITE:speed:9", target)))
+                .hasMessageContaining("no parameter 'speed'");
+        assertThat(Path.of(target)).doesNotExist();
+        String all = "WRITE:overwrite,overwrite:older,dry-run,from:a,include:a/b,without:c";
+        completed(restore(backup, made, all, target));
+    }
+
+    @Test
     void aNameMeansOneThing() {
         Method files = new FilesMethod("1", dir, 1, AgentFixture.AHEAD);
         for (String name : List.of("files", "one-file-system", "dry-run")) {
