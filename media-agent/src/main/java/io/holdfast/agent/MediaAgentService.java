@@ -47,6 +47,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -86,6 +87,10 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     private final ContextCheck check;
     private final JobBook book;
     private final Orders orders;
+
+    /** What the agent says it can do, with the version of each: the directions first, then its methods. */
+    private final Map<String, String> versions = new LinkedHashMap<>();
+
     private final Map<UUID, AgentJob> jobs = new ConcurrentHashMap<>();
     private final Semaphore running = new Semaphore(RUNNING_JOBS, true);
     private volatile boolean closed;
@@ -132,6 +137,8 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 new FilesMethod(
                         options.version(), cacheFolder(), options.workers(), options.clock());
         Methods methods = new Methods(files, others);
+        List.of("READ", "WRITE", "LIST").forEach(name -> versions.put(name, options.version()));
+        methods.all().forEach(method -> versions.put(method.name(), method.version()));
         this.book = JobBook.open(options.dataDir().resolve("jobs"));
         this.orders =
                 new Orders(
@@ -144,17 +151,6 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         return options.dataDir().resolve("cache");
     }
 
-    private List<io.holdfast.agent.proto.v1.Method> methods() {
-        return List.of(method("READ"), method("WRITE"), method("LIST"));
-    }
-
-    private io.holdfast.agent.proto.v1.Method method(String name) {
-        return io.holdfast.agent.proto.v1.Method.newBuilder()
-                .setName(name)
-                .setVersion(options.version())
-                .build();
-    }
-
     @Override
     public void describe(DescribeRequest request, StreamObserver<DescribeReply> reply) {
         answer(
@@ -162,12 +158,13 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 () -> {
                     check.acceptStale(request.getContext());
                     PeerIdentity.currentIn(SERVERS, "who an agent is");
-                    return DescribeReply.newBuilder()
-                            .setCluster(Wire.bytes(options.identity().cluster()))
+                    DescribeReply.Builder agent = DescribeReply.newBuilder();
+                    versions.forEach((name, version) ->
+                            agent.addMethodsBuilder().setName(name).setVersion(version));
+                    return agent.setCluster(Wire.bytes(options.identity().cluster()))
                             .setRole(options.identity().role())
                             .setId(options.identity().id())
                             .setMaxEpoch(options.guard().max().encoded())
-                            .addAllMethods(methods())
                             .setVersion(options.version())
                             .build();
                 });
@@ -180,12 +177,9 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 () -> {
                     check.acceptStale(request.getContext());
                     PeerIdentity.currentIn(SERVERS, "what an agent can do");
-                    boolean present =
-                            methods().stream()
-                                    .anyMatch(m -> m.getName().equals(request.getMethod()));
                     return QueryReply.newBuilder()
-                            .setPresent(present)
-                            .setVersion(present ? options.version() : "")
+                            .setPresent(versions.containsKey(request.getMethod()))
+                            .setVersion(versions.getOrDefault(request.getMethod(), ""))
                             .build();
                 });
     }

@@ -76,7 +76,7 @@ class MediaAgentServiceTest {
         assertThat(reply.getRole()).isEqualTo("agent");
         assertThat(reply.getId()).isEqualTo(fixture.client.toString());
         assertThat(reply.getMethodsList().stream().map(Method::getName))
-                .containsExactly("READ", "WRITE", "LIST");
+                .containsExactly("READ", "WRITE", "LIST", "files");
         assertThat(query("READ")).isTrue();
         assertThat(query("READ:snap")).isFalse();
         assertThat(

@@ -32,6 +32,11 @@ public final class Methods {
         }
     }
 
+    /** Every method, the usual one first. */
+    public List<Method> all() {
+        return List.copyOf(byName.values());
+    }
+
     /** The method that reads the input of a backup. Refuses an unknown method or parameter by name. */
     public Method forSource(Identifier input) {
         return checked(input, Method::sourceParameters);

@@ -11,6 +11,7 @@ import io.holdfast.agent.piece.PartPieces;
 import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.QueryRequest;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import java.io.ByteArrayInputStream;
@@ -130,6 +131,14 @@ class MethodsTest {
         assertThat(Path.of(target)).doesNotExist();
         String all = "WRITE:overwrite,overwrite:older,dry-run,from:a,include:a/b,without:c";
         completed(restore(backup, made, all, target));
+    }
+
+    @Test
+    void theAgentTellsTheVersionOfAMethod() {
+        QueryRequest.Builder query = QueryRequest.newBuilder().setContext(fixture.context());
+        assertThat(fixture.agent().query(query.setMethod("dump").build()).getVersion())
+                .isEqualTo("7");
+        assertThat(fixture.agent().query(query.setMethod("rman").build()).getPresent()).isFalse();
     }
 
     @Test
