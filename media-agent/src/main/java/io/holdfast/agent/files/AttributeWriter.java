@@ -10,11 +10,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** Gives restored files and folders their owner, extended attributes, mode and time, by descriptor. Thread-safe. */
 final class AttributeWriter {
     private final JobMonitor monitor;
+    private final Owners owners;
     private final boolean root = Posix.isRoot();
     private final AtomicBoolean ownersTold = new AtomicBoolean();
 
-    AttributeWriter(JobMonitor monitor) {
+    AttributeWriter(JobMonitor monitor, Owners owners) {
         this.monitor = monitor;
+        this.owners = owners;
     }
 
     /**
@@ -27,7 +29,7 @@ final class AttributeWriter {
         FileAttributes attributes = entry.attributes();
         if (root) {
             // Clears setuid and capabilities, so these come later.
-            Posix.fchown(fd, attributes.uid(), attributes.gid(), path);
+            Posix.fchown(fd, owners.uid(attributes), owners.gid(attributes), path);
         } else {
             tellOwners();
         }

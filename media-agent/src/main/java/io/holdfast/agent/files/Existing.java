@@ -27,7 +27,12 @@ final class Existing {
      * @param names gets the file's name, where others may become links to it
      */
     static boolean stays(
-            Overwrite how, ManifestEntry backup, TreePath at, OpenFolders folders, FirstNames names)
+            Overwrite how,
+            ManifestEntry backup,
+            TreePath at,
+            OpenFolders folders,
+            FirstNames names,
+            Owners owners)
             throws IOException {
         FileScanner.Stat found = at(folders, at.bytes());
         if (found == null || !stays(how, backup, found)) {
@@ -38,7 +43,7 @@ final class Existing {
                 && names.of(backup.hardlink()) != null) {
             return false; // it looks the same, and may be no link to the first name any more
         }
-        if (backup.hardlink() != 0 && isSameToAll(backup, found)) {
+        if (backup.hardlink() != 0 && isSameToAll(backup, found, owners)) {
             names.before(backup.hardlink(), at);
         }
         return true;
@@ -59,11 +64,11 @@ final class Existing {
     }
 
     /** The same, also in whose it is and who may use it: then other names may become links to it. */
-    private static boolean isSameToAll(ManifestEntry backup, FileScanner.Stat found)
+    private static boolean isSameToAll(ManifestEntry backup, FileScanner.Stat found, Owners owners)
             throws IOException {
         return isSame(backup, found)
-                && found.uid() == backup.attributes().uid()
-                && found.gid() == backup.attributes().gid()
+                && found.uid() == owners.uid(backup.attributes())
+                && found.gid() == owners.gid(backup.attributes())
                 && (found.mode() & 07777) == backup.attributes().mode();
     }
 

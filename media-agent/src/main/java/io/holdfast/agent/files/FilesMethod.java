@@ -22,6 +22,9 @@ import java.util.UUID;
 public final class FilesMethod implements Method {
     private static final String ONE_FILE_SYSTEM = "one-file-system";
 
+    /** For a restore from a rescue system, whose users are not those of the disk that it fills. */
+    private static final String NUMERIC_OWNERS = "numeric-owners";
+
     /** A path in the input's location, to which the backup keeps; may come several times. */
     private static final String SOURCE = "source";
 
@@ -60,9 +63,9 @@ public final class FilesMethod implements Method {
 
     @Override
     public Parameters targetParameters() {
-        // A node keeps these in the job's output, and puts what they mean into the order's fields.
+        // Of all but numeric-owners, a node puts the meaning into the order's fields as well.
         return new Parameters(
-                List.of("overwrite", "dry-run"),
+                List.of("overwrite", "dry-run", NUMERIC_OWNERS),
                 List.of("overwrite", "from", "include", "without"));
     }
 
@@ -153,6 +156,7 @@ public final class FilesMethod implements Method {
                         what.getFrom(),
                         what.getIncludeList(),
                         overwrite(what),
+                        output.has(NUMERIC_OWNERS),
                         workers);
         return (storage, monitor) ->
                 what.getDryRun()

@@ -87,7 +87,7 @@ final class Posix {
     private static final byte[] HERE = {};
 
     private static final Linker LINKER = Linker.nativeLinker();
-    private static final MemoryLayout STATE = Linker.Option.captureStateLayout();
+    static final MemoryLayout STATE = Linker.Option.captureStateLayout();
     private static final VarHandle ERRNO =
             STATE.varHandle(MemoryLayout.PathElement.groupElement("errno"));
 
@@ -727,7 +727,8 @@ final class Posix {
         return times;
     }
 
-    private static MethodHandle handle(String name, MemoryLayout result, MemoryLayout... args) {
+    /** A function of the C library; the handle takes a {@link #STATE} before the arguments. */
+    static MethodHandle handle(String name, MemoryLayout result, MemoryLayout... args) {
         return link(name, FunctionDescriptor.of(result, args), new Linker.Option[0]);
     }
 

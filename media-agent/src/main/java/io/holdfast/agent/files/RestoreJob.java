@@ -36,7 +36,7 @@ import java.util.UUID;
  * place when it is whole.
  *
  * <p>Holes are holes again, and so are whole chunks of zeros. When {@link #run} returns, everything is on disk ({@code syncfs}).
- * Owners and devices need root; otherwise that is told once.
+ * Owners and devices need root; otherwise that is told once. Owners go by name ({@link Owners}).
  */
 public final class RestoreJob {
     /** Twice as deep as a path can lead that Linux takes at once; only a made-up piece is deeper. */
@@ -66,6 +66,7 @@ public final class RestoreJob {
      * @param from path below the piece's root: names in the target count from there; empty for the root
      * @param include paths below the piece's root; empty for everything
      * @param overwrite what becomes of what the target holds
+     * @param numericOwners whether users and groups keep the numbers of the backup, whatever their names
      * @param workers threads that write; each holds about 10 MB
      */
     @SuppressWarnings("ArrayRecordComponent") // paths are bytes
@@ -77,13 +78,14 @@ public final class RestoreJob {
             String from,
             List<String> include,
             Overwrite overwrite,
+            boolean numericOwners,
             int workers) {
         /** Copies the list. */
         public Spec {
             include = List.copyOf(include);
         }
 
-        /** One whose names count from the piece's root. */
+        /** A restore whose paths count from the piece's root, and whose owners go by name. */
         public Spec(
                 UUID job,
                 UUID piece,
@@ -92,7 +94,7 @@ public final class RestoreJob {
                 List<String> include,
                 Overwrite overwrite,
                 int workers) {
-            this(job, piece, pieceHeader, target, "", include, overwrite, workers);
+            this(job, piece, pieceHeader, target, "", include, overwrite, false, workers);
         }
     }
 

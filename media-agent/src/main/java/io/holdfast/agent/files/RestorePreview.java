@@ -22,6 +22,7 @@ public final class RestorePreview {
     private final PieceKey key;
     private final JobStorage storage;
     private final JobMonitor monitor;
+    private final Owners owners;
     private final FirstNames firstNames = new FirstNames();
     private long created;
     private long replaced;
@@ -59,6 +60,7 @@ public final class RestorePreview {
         this.key = key;
         this.storage = storage;
         this.monitor = monitor;
+        this.owners = new Owners(spec.numericOwners(), monitor);
     }
 
     private record Folder(TreePath at, ManifestEntry entry, boolean exists) {}
@@ -181,7 +183,8 @@ public final class RestorePreview {
         if (entry.type() == ManifestEntry.Type.SOCKET) {
             return;
         }
-        if (there != null && Existing.stays(spec.overwrite(), entry, at, there, firstNames)) {
+        if (there != null
+                && Existing.stays(spec.overwrite(), entry, at, there, firstNames, owners)) {
             kept++;
             monitor.countUnchanged();
             return;

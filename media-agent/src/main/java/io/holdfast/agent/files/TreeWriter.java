@@ -25,6 +25,7 @@ final class TreeWriter {
     private final RestoreState state;
     private final RestoreJob.Spec spec;
     private final JobMonitor monitor;
+    private final Owners owners;
     private final AttributeWriter attributes;
     private final FlagWriter flags;
     private final WriteQueue queue;
@@ -87,7 +88,8 @@ final class TreeWriter {
         this.state = state;
         this.spec = state.spec();
         this.monitor = state.monitor();
-        this.attributes = new AttributeWriter(monitor);
+        this.owners = new Owners(spec.numericOwners(), monitor);
+        this.attributes = new AttributeWriter(monitor, owners);
         this.flags = new FlagWriter(state);
         this.queue =
                 new WriteQueue(
@@ -287,7 +289,7 @@ final class TreeWriter {
         }
         try {
             if (spec.overwrite() != Overwrite.REFUSE
-                    && Existing.stays(spec.overwrite(), entry, at, folders, firstNames)) {
+                    && Existing.stays(spec.overwrite(), entry, at, folders, firstNames, owners)) {
                 monitor.countUnchanged();
                 return;
             }

@@ -111,6 +111,7 @@ final class Jobs {
                                 from,
                                 include,
                                 Overwrite.REFUSE,
+                                false,
                                 2),
                         found -> found.open(keys),
                         storage,

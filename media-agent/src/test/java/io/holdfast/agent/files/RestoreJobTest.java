@@ -2,12 +2,16 @@ package io.holdfast.agent.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.TestTree;
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.method.Methods;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
@@ -22,6 +26,7 @@ import io.holdfast.chunk.proto.v2.Entry;
 import io.holdfast.chunk.proto.v2.Node;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
+import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -392,6 +397,56 @@ class RestoreJobTest {
         assertThat(jobs.restore(piece, target, true).errors()).isZero();
         assertThat(target.resolve("open")).isEmptyFile();
         assertThat(target.resolve("closed")).hasContent("secret");
+    }
+
+    @Test
+    void ownersGoByNameAndElseByNumber() throws Exception {
+        assumeTrue(Posix.isRoot(), "only root gives files away");
+        FileAttributes known = OwnersTest.owned("daemon", 4711, "bin", 4712);
+        FileAttributes unknown = OwnersTest.owned("no-such-user", 4713, "no-such-group", 4714);
+        ChunkId piece;
+        try (Sealer sealer = new Sealer(jobs.keys)) {
+            ManifestWriter manifest =
+                    new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
+            List<ManifestEntry> entries =
+                    List.of(
+                            ManifestEntry.file(TargetFolders.utf8("file"), known, 0, 5, List.of()),
+                            ManifestEntry.directory(
+                                    TargetFolders.utf8("folder"),
+                                    known,
+                                    manifest.directory(List.of())),
+                            ManifestEntry.file(TargetFolders.utf8("link"), known, 0, 5, List.of()),
+                            ManifestEntry.file(
+                                    TargetFolders.utf8("other"), unknown, 0, 0, List.of()));
+            piece = commit(sealer, manifest.directory(entries));
+        }
+        assertThat(jobs.restore(piece, target, false).errors()).isZero();
+        for (String name : List.of("file", "folder")) {
+            assertThat(Files.getOwner(target.resolve(name)).getName()).isEqualTo("daemon");
+            assertThat(Files.getAttribute(target.resolve(name), "posix:group")).hasToString("bin");
+        }
+        assertThat(Files.getAttribute(target.resolve("other"), "unix:uid")).isEqualTo(4713);
+        assertThat(Files.getAttribute(target.resolve("other"), "unix:gid")).isEqualTo(4714);
+
+        // A restore that goes on knows its own file again, and links to it.
+        Files.delete(target.resolve("link"));
+        assertThat(jobs.restore(piece, target, Overwrite.CHANGED).errors()).isZero();
+        assertThat(Files.isSameFile(target.resolve("link"), target.resolve("file"))).isTrue();
+
+        Path rescued = dir.resolve("rescued");
+        Method.Restore numeric =
+                new Method.Restore(
+                        Identifier.parse("127.0.0.1:1?WRITE:numeric-owners?" + rescued),
+                        UUID.randomUUID(),
+                        jobs.piece,
+                        piece,
+                        header -> header.open(jobs.keys),
+                        RestoreOrder.getDefaultInstance());
+        new Methods(new FilesMethod("test", jobs.cache, 1, Jobs.AHEAD), List.of())
+                .forTarget(numeric.output())
+                .target(numeric)
+                .run(jobs.storage, jobs.monitor);
+        assertThat(Files.getAttribute(rescued.resolve("file"), "unix:uid")).isEqualTo(4711);
     }
 
     private static FileAttributes mode(int mode) {
