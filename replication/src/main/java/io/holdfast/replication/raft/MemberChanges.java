@@ -52,10 +52,6 @@ final class MemberChanges {
                 });
     }
 
-    void removeMember(UUID lineage, String node) throws IOException {
-        reconfigure(lineage, now -> without(now, node));
-    }
-
     private static List<Member> without(List<Member> members, String node) {
         return members.stream()
                 .filter(m -> !m.nodeId().equals(node))

@@ -336,11 +336,6 @@ public final class RaftHost implements AutoCloseable {
         memberChanges.addMembers(lineage, added);
     }
 
-    /** Removes one member; call it on any other. Harmless when it does not belong. */
-    public void removeMember(UUID lineage, String node) throws IOException {
-        memberChanges.removeMember(lineage, node);
-    }
-
     /**
      * Makes a voter the leader, and the one preferred from now on. While Ratis waits for the voter to
      * take over the leader takes no writes, so that one that is silent is not even asked.
