@@ -152,6 +152,7 @@ public final class Shipping implements AutoCloseable {
         }
         Shipper now = shipper;
         if (now != null) {
+            now.calm(controller.tempo().isCalm());
             switch (controller.state().role()) {
                 case BOOT -> now.pause();
                 case AWAIT_CONFIRM -> {

@@ -50,6 +50,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Shipper implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Shipper.class);
+    private static final Duration CALM = Duration.ofSeconds(10);
     private static final Duration SAVE_EVERY = Duration.ofSeconds(1);
 
     /** How long a growing log is let grow before its end is offered, unless it has grown by so much. */
@@ -75,6 +76,7 @@ public final class Shipper implements AutoCloseable {
     private final Condition wake = lock.newCondition();
     private boolean closed;
     private boolean paused;
+    private volatile boolean calm;
     private long signals;
     private boolean connected;
     private String lastError = "";
@@ -142,6 +144,11 @@ public final class Shipper implements AutoCloseable {
     /** Stops sending after the frames under way. */
     public void pause() {
         change(() -> paused = true);
+    }
+
+    /** Says whether nothing new is expected: then the log is looked at, and the peer asked, seldom. Wakes the shipper. */
+    public void calm(boolean isCalm) {
+        change(() -> calm = isCalm);
     }
 
     /** Goes on after {@link #pause}. */
@@ -564,7 +571,7 @@ public final class Shipper implements AutoCloseable {
             advanced();
             meter.reached(book.position());
             long now = System.nanoTime();
-            if (now - heardAt >= options.heartbeat().toNanos()) {
+            if (now - heardAt >= (calm ? CALM : options.heartbeat()).toNanos()) {
                 UUID incarnation = client.status().incarnation();
                 heardAt = now;
                 if (!incarnation.equals(session.storeIncarnation())) {
@@ -595,7 +602,7 @@ public final class Shipper implements AutoCloseable {
             lock.lock();
             try {
                 if (local.durableEnd().compareTo(sender.next()) <= 0) {
-                    restUnlessStopped(options.poll());
+                    restUnlessStopped(calm ? options.heartbeat() : options.poll());
                 }
             } finally {
                 lock.unlock();
