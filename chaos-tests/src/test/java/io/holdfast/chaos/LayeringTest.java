@@ -17,9 +17,14 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -479,5 +484,29 @@ class LayeringTest {
                 .dependOnClassesThat(resideInAPackage(in("chaos")))
                 .because("a program must run without the tools that break it")
                 .check(product);
+    }
+
+    @Test
+    void aLongClassSaysWhyItIsOne() throws IOException {
+        List<Path> sources = new ArrayList<>();
+        try (Stream<Path> modules = Files.list(Path.of(".."))) {
+            for (Path main :
+                    modules.map(m -> m.resolve("src/main/java"))
+                            .filter(Files::isDirectory)
+                            .toList()) {
+                try (Stream<Path> files = Files.walk(main)) {
+                    files.filter(f -> f.toString().endsWith(".java")).forEach(sources::add);
+                }
+            }
+        }
+        assertThat(sources).hasSizeGreaterThan(100);
+        List<Path> unexplained = new ArrayList<>();
+        for (Path source : sources) {
+            String text = Files.readString(source);
+            if (text.lines().count() > 700 && !text.contains("<p>Longer than 700 lines because")) {
+                unexplained.add(source);
+            }
+        }
+        assertThat(unexplained).as("split them, or say in their Javadoc why not").isEmpty();
     }
 }
