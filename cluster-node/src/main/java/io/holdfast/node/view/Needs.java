@@ -4,7 +4,6 @@ import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.replication.site.MachineReport;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.TimeSpan;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -289,13 +288,13 @@ public final class Needs {
                 case Fact.Index f -> index(f).ifPresent(needs::add);
                 case Fact.Clocks f -> needs.addAll(clocks(f));
                 case Fact.Certificate f -> needs.add(certificate(f.ending(), nowMicros));
-                case Fact.Backup f -> backup(f).ifPresent(needs::add);
-                case Fact.OfFuture f -> needs.add(ofFuture(f));
-                case Fact.Suspended f -> needs.add(suspended(f));
-                case Fact.NotGood f -> needs.add(notGood(f));
-                case Fact.LeftOut f -> needs.add(leftOut(f));
-                case Fact.Rpo f -> needs.add(rpo(f));
-                case Fact.Rto f -> needs.add(rto(f));
+                case Fact.Backup f -> ClientNeeds.backup(f).ifPresent(needs::add);
+                case Fact.OfFuture f -> needs.add(ClientNeeds.ofFuture(f));
+                case Fact.Suspended f -> needs.add(ClientNeeds.suspended(f));
+                case Fact.NotGood f -> needs.add(ClientNeeds.notGood(f));
+                case Fact.LeftOut f -> needs.add(ClientNeeds.leftOut(f));
+                case Fact.Rpo f -> needs.add(ClientNeeds.rpo(f));
+                case Fact.Rto f -> needs.add(ClientNeeds.rto(f));
                 case Fact.Kept f -> kept(f, nowMicros).ifPresent(needs::add);
                 case Fact.Alarm f -> alarm(f, nowMicros).ifPresent(needs::add);
             }
@@ -500,130 +499,6 @@ public final class Needs {
                 ofAgent ? "holdfast certificates" : "holdfast certificates renew");
     }
 
-    private static Optional<Need> backup(Fact.Backup f) {
-        boolean goesOn = f.openMicros().filter(began -> began >= f.dueMicros()).isPresent();
-        if (goesOn || f.goodMicros() >= f.dueMicros()) {
-            return Optional.empty();
-        }
-        Optional<String> before =
-                f.openMicros()
-                        .map(began ->
-                                "was left out: the one that began at "
-                                        + time(began)
-                                        + " still goes on");
-        return Optional.of(
-                new Need(
-                        f.run().isEmpty() ? "missed-backup" : "failed-backup",
-                        "client " + f.client(),
-                        hasNone(f.client(), f.goodMicros())
-                                + ": the scheduled one of "
-                                + time(f.dueMicros())
-                                + " "
-                                + f.run().map(Run::words).or(() -> before).orElse("was missed"),
-                        f.openMicros().isPresent()
-                                ? "holdfast jobs"
-                                : f.run()
-                                        .map(run -> "holdfast jobs " + run.job())
-                                        .orElse("holdfast backup " + f.client())));
-    }
-
-    private static Need ofFuture(Fact.OfFuture f) {
-        return new Need(
-                "future-backup",
-                "client " + f.client(),
-                "Client "
-                        + f.client()
-                        + " has a backup of "
-                        + time(f.beganMicros())
-                        + ", which is yet to come: a clock was wrong when it was made. It stands for no"
-                        + " newer one; let it expire when there is another",
-                "holdfast pieces --client " + f.client());
-    }
-
-    private static Need suspended(Fact.Suspended f) {
-        return new Need(
-                "suspended",
-                "client " + f.client(),
-                hasNone(f.client(), f.goodMicros())
-                        + ", and gets none while site "
-                        + f.active().word()
-                        + " is active: it has no address there. Give it one (--dr-address), or go"
-                        + " home",
-                "holdfast switchover --to " + f.active().peer().word());
-    }
-
-    private static Need notGood(Fact.NotGood f) {
-        return new Need(
-                "failed-backup",
-                "client " + f.client(),
-                hasNone(f.client(), f.goodMicros())
-                        + ": the one of "
-                        + time(f.beganMicros())
-                        + " "
-                        + f.run().words(),
-                "holdfast jobs " + f.run().job());
-    }
-
-    private static Need leftOut(Fact.LeftOut f) {
-        return new Need(
-                "incomplete-backup",
-                "client " + f.client(),
-                "The backup of client "
-                        + f.client()
-                        + " of "
-                        + time(f.beganMicros())
-                        + " lacks "
-                        + f.count()
-                        + (f.count() == 1 ? " file or folder" : " files or folders")
-                        + " that its agent could not read. Let it, or exclude them",
-                "holdfast jobs " + f.job());
-    }
-
-    private static String hasNone(String client, long goodMicros) {
-        return "Client "
-                + client
-                + " has no good backup"
-                + (goodMicros == 0 ? "" : " since " + time(goodMicros));
-    }
-
-    private static Need rpo(Fact.Rpo f) {
-        return new Need(
-                "rpo",
-                "client " + f.client(),
-                "Client "
-                        + f.client()
-                        + " would lose what changed in "
-                        + span(f.losesMicros())
-                        + "; the policy of group "
-                        + f.group()
-                        + " allows "
-                        + TimeSpan.of(f.target())
-                        + (f.tooSlow()
-                                ? ". Its backups take "
-                                        + span(micros(f.takes()))
-                                        + ", so that cannot be held: allow more, or back up less"
-                                : ""),
-                "holdfast jobs --client " + f.client());
-    }
-
-    private static Need rto(Fact.Rto f) {
-        return new Need(
-                "rto",
-                "client " + f.client(),
-                "A restore of client "
-                        + f.client()
-                        + " would take "
-                        + span(micros(f.takes()))
-                        + ", as the one of "
-                        + time(f.atMicros())
-                        + " shows; the policy of group "
-                        + f.group()
-                        + " allows "
-                        + TimeSpan.of(f.target())
-                        + ". Allow more, or make several clients of it",
-                "holdfast client show " + f.client());
-    }
-
     private static Optional<Need> kept(Fact.Kept f, long nowMicros) {
         if (nowMicros - f.sinceMicros() < micros(KEPT)) {
             return Optional.empty();
@@ -668,19 +543,19 @@ public final class Needs {
                         "holdfast certificates"));
     }
 
-    private static long micros(Duration duration) {
+    static long micros(Duration duration) {
         return duration.toMillis() * 1000;
     }
 
     /** To the second, UTC. */
-    private static String time(long micros) {
+    static String time(long micros) {
         return Instant.EPOCH
                 .plus(micros, ChronoUnit.MICROS)
                 .truncatedTo(ChronoUnit.SECONDS)
                 .toString();
     }
 
-    private static String span(long micros) {
+    static String span(long micros) {
         Duration d = Duration.ofSeconds(Math.round(micros / 1e6));
         return d.toDays() > 1
                 ? d.toDays() + " days"
