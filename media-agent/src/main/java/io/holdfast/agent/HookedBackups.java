@@ -103,6 +103,7 @@ final class HookedBackups {
         }
         return outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS)
                 .setWarnings(outcome.getWarnings() + 1)
+                .setAfterFailed(true)
                 .setMessage(
                         "The backup is whole, but program "
                                 + what.getRunAfter()

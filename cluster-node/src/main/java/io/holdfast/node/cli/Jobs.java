@@ -5,10 +5,12 @@ import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Protection;
+import io.holdfast.node.api.StatusView;
 import io.holdfast.standard.PolicyResource.GreenAt;
 import io.holdfast.standard.Uuid7;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
 import java.util.function.Function;
@@ -21,6 +23,11 @@ final class Jobs {
 
     /** How long the other site may be away before a backup is not waited for any more. */
     private static final long AWAY_NANOS = 5_000_000_000L;
+
+    /** How often a command that waits for the other site asks whether one of {@link #STUCK} is the reason. */
+    private static final long STUCK_NANOS = 45_000_000_000L;
+
+    private static final List<String> STUCK = List.of("damage", "unreachable");
 
     private Jobs() {}
 
@@ -136,6 +143,7 @@ final class Jobs {
         JobView job = ended;
         long heard = System.nanoTime();
         long away = 0;
+        long looked = heard;
         try (Output.Progress progress = output.progress()) {
             while (waits(job, level) && away < AWAY_NANOS) {
                 progress.show(
@@ -152,6 +160,17 @@ final class Jobs {
                     job = cluster.read(api -> api.job(id));
                     heard = System.nanoTime();
                     away = job.safety().away() ? away + heard - asked : 0;
+                    if (heard - looked > STUCK_NANOS && waits(job, level)) {
+                        looked = heard;
+                        List<StatusView.Need> stuck =
+                                cluster.read(NodeApi::status).needs().stream()
+                                        .filter(n -> STUCK.contains(n.kind()))
+                                        .toList();
+                        stuck.forEach(n -> progress.note("! " + n.line()));
+                        if (!stuck.isEmpty()) {
+                            return job;
+                        }
+                    }
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                     return job;

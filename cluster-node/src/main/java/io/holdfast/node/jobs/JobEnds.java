@@ -288,6 +288,9 @@ final class JobEnds {
             more.put("files", Long.toString(outcome.getFilesTotal()));
             more.put("warnings", Long.toString(outcome.getWarnings()));
             more.putAll(Shrinkage.fields(shrunk, outcome));
+            if (outcome.getAfterFailed()) {
+                more.put(JobRecord.AFTER_FAILED, "true");
+            }
             if (outcome.getLeftOut() > 0) {
                 more.put(JobRecord.LEFT_OUT, Long.toString(outcome.getLeftOut()));
             }

@@ -26,12 +26,18 @@ import java.util.concurrent.TimeUnit;
  * @param target the policy's RPO
  * @param sinceMicros what changed since then would be lost now: when the newest good backup of its sources began, or, without one,
  *     when the client was added
+ * @param greenMicros the same of the backups that are as safe as the policy asks: with {@code dr-data}, at both sites
  * @param takes how long its backups took lately; zero when none is known
  * @param dueMicros when the next one has to begin
  * @param busy whether one is under way
  */
 public record RecoveryPoint(
-        Duration target, long sinceMicros, Duration takes, long dueMicros, boolean busy) {
+        Duration target,
+        long sinceMicros,
+        long greenMicros,
+        Duration takes,
+        long dueMicros,
+        boolean busy) {
     /** The newest good backups, of which the slowest counts. */
     private static final int SAMPLES = 3;
 
@@ -43,10 +49,12 @@ public record RecoveryPoint(
     private static final class History {
         final Duration target;
         final String source;
+        final boolean atBothSites;
         final List<JobRecord> ended = new ArrayList<>();
         boolean busy;
 
-        History(Duration target, String source) {
+        History(Duration target, String source, boolean atBothSites) {
+            this.atBothSites = atBothSites;
             this.target = target;
             this.source = source;
         }
@@ -84,7 +92,12 @@ public record RecoveryPoint(
             target(lookup, client)
                     .ifPresent(target ->
                             histories.put(
-                                    client.id(), new History(target, client.view().sourcePath())));
+                                    client.id(),
+                                    new History(
+                                            target,
+                                            client.view().sourcePath(),
+                                            lookup.policy(client).greenAt()
+                                                    == PolicyResource.GreenAt.DR_DATA)));
         }
         if (histories.isEmpty()) {
             return Map.of();
@@ -116,10 +129,14 @@ public record RecoveryPoint(
         List<JobRecord> good = history.good();
         long takes = History.takes(good);
         long target = micros(history.target);
-        long since =
-                good.isEmpty()
-                        ? client.version() == 7 ? Uuid7.epochMillis(client) * 1000 : 0
-                        : good.getFirst().openedMicros();
+        long added = client.version() == 7 ? Uuid7.epochMillis(client) * 1000 : 0;
+        long since = good.isEmpty() ? added : good.getFirst().openedMicros();
+        long green =
+                good.stream()
+                        .filter(job -> !history.atBothSites || job.isProtected())
+                        .map(JobRecord::openedMicros)
+                        .findFirst()
+                        .orElse(added);
         // Twice what it took and more, and a tenth of the target: jobs wait for each other, and for
         // scheduled ones.
         long due =
@@ -136,7 +153,12 @@ public record RecoveryPoint(
             due = Math.max(due, last + Math.min(pause, Math.min(target, micros(LONGEST_PAUSE))));
         }
         return new RecoveryPoint(
-                history.target, since, Duration.of(takes, ChronoUnit.MICROS), due, history.busy);
+                history.target,
+                since,
+                green,
+                Duration.of(takes, ChronoUnit.MICROS),
+                due,
+                history.busy);
     }
 
     private static long micros(Duration duration) {
@@ -145,6 +167,11 @@ public record RecoveryPoint(
 
     /** Whether more would be lost now than the policy allows. */
     public boolean isMissed(long nowMicros) {
+        return nowMicros - greenMicros > micros(target);
+    }
+
+    /** Whether the newest good backup is too old, wherever it has arrived. */
+    public boolean isLate(long nowMicros) {
         return nowMicros - sinceMicros > micros(target);
     }
 

@@ -15,6 +15,7 @@ import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.site.PeerWatch;
+import io.holdfast.node.stores.Silences;
 import io.holdfast.node.stores.StoreCollectors;
 import io.holdfast.node.stores.StoreCollectors.Seen;
 import io.holdfast.node.view.Needs.Fact;
@@ -33,6 +34,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -68,6 +70,7 @@ public final class Garbage {
     private final GcStandings standings;
     private final GcReport report;
     private final Map<UUID, Long> absentSince = new HashMap<>();
+    private final Silences silences = new Silences("storage");
     private long lastRetention;
     private volatile Waits waits = new Waits(0, List.of());
 
@@ -110,10 +113,31 @@ public final class Garbage {
         }
     }
 
-    /** The storages whose deletion waits for jobs, as they were seen last; nothing when that is long ago. */
-    public List<Fact> waits() {
+    /** The storages that do not answer, or whose deletion fails or waits for jobs, as they were seen last. */
+    public List<Fact> facts() {
+        List<Fact> facts = new ArrayList<>(silences.facts());
+        facts.addAll(failures(log.state().gcRuns(), log.state().epoch()));
         Waits now = waits;
-        return collectors.nowMicros() - now.atMicros() < micros(SEEN) ? now.facts() : List.of();
+        if (collectors.nowMicros() - now.atMicros() < micros(SEEN)) {
+            facts.addAll(now.facts());
+        }
+        return facts;
+    }
+
+    /** The stores whose newest run that has ended in this epoch has failed. */
+    static List<Fact> failures(List<GcRun> runs, Epoch epoch) {
+        Map<String, GcRun> newest = new LinkedHashMap<>();
+        runs.stream()
+                .filter(r ->
+                        r.epoch().equals(epoch) && List.of("DONE", "FAILED").contains(r.outcome()))
+                .sorted(Comparator.comparingLong(GcRun::beganMicros))
+                .forEach(r -> newest.put(r.site() + " " + r.storage(), r));
+        return newest.values().stream()
+                .filter(r -> r.outcome().equals("FAILED"))
+                .<Fact>map(r ->
+                        new Fact.CollectionFailed(
+                                r.storage(), r.site(), String.join("; ", r.reasons())))
+                .toList();
     }
 
     private static List<Fact> waits(RecordView lookup, List<Seen> seen) {
@@ -167,6 +191,11 @@ public final class Garbage {
     private synchronized List<Seen> work(boolean now) throws InterruptedException {
         List<Expiry> ending = Holdings.ending(log.state());
         List<Seen> seen = look(headers(ending));
+        Map<Endpoint, Site> silent = new LinkedHashMap<>();
+        seen.stream()
+                .filter(s -> !s.reachable())
+                .forEach(s -> silent.put(s.store().endpoint(), s.store().site()));
+        silences.round(silent, collectors.nowMicros());
         expireDue(now, seen);
         RecordView lookup = RecordView.in(log.state());
         List<Expiry> expiries = lookup.state().expiries();

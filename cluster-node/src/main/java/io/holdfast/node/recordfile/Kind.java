@@ -80,7 +80,7 @@ public enum Kind {
             Resource.Type.CATALOG,
             "catalogs",
             "Catalogs: who keeps the list of the data pieces.",
-            "second --address 10.10.11.44:8443",
+            "second --address 10.10.11.46:9873",
             Field.required("address", "HOST:PORT", "Where it is served, at local."),
             Field.optional(
                     "combined",

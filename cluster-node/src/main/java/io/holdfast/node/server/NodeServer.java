@@ -427,8 +427,8 @@ final class NodeServer implements AutoCloseable {
                         machine,
                         () ->
                                 Stream.of(
-                                                pump.setAside().stream().map(Fact.SetAside::new),
-                                                garbage.waits().stream(),
+                                                pump.facts().stream(),
+                                                garbage.facts().stream(),
                                                 folder.stream()
                                                         .map(s -> DataServers.index(config, s)))
                                         .<Fact>flatMap(facts -> facts)

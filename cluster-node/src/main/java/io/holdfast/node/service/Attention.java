@@ -17,6 +17,7 @@ import io.holdfast.node.view.ScheduledBackups;
 import io.holdfast.replication.site.MachineReport;
 import io.holdfast.replication.site.SiteDescription;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.ReplState;
 import io.holdfast.replication.state.ReturnReport;
 import io.holdfast.replication.state.StorageMove;
@@ -91,7 +92,9 @@ public final class Attention {
         for (Site where : List.of(Site.LOCAL, Site.DR)) {
             shipping.at(where, watch).damage().forEach(d -> facts.add(new Fact.Damage(where, d)));
         }
-        facts.addAll(others.get());
+        others.get().stream()
+                .filter(f -> !(f instanceof Fact.Unanswered silent) || isNews(silent))
+                .forEach(facts::add);
         machines(facts, state);
         RecordView lookup = RecordView.in(state);
         facts.addAll(ScheduledBackups.facts(lookup, clock.instant()));
@@ -105,6 +108,14 @@ public final class Attention {
                                         micros(a.last()),
                                         lookup.readable(a.message()))));
         return Needs.of(facts, now);
+    }
+
+    /** Only the leader asks storages and catalogs; and of one on a silent node, the node is named. */
+    private boolean isNews(Fact.Unanswered silent) {
+        return controller.serves()
+                && watch.all().stream()
+                        .noneMatch(s ->
+                                !s.reachable() && s.node().host().equals(silent.endpoint().host()));
     }
 
     private static long micros(Instant at) {
@@ -146,6 +157,14 @@ public final class Attention {
                                     .filter(s ->
                                             watch.of(s).stream()
                                                     .noneMatch(PeerWatch.Seen::reachable))));
+        }
+        if (state.repl().mode() == ReplState.Mode.SYNC
+                && (active == site || watch.silentSince(active).isEmpty())) {
+            List<JobRecord> behind = state.unprotectedPieces();
+            behind.stream()
+                    .mapToLong(JobRecord::endedMicros)
+                    .min()
+                    .ifPresent(ended -> facts.add(new Fact.NotShipped(behind.size(), ended)));
         }
         if (role == SiteRole.FENCED || role == SiteRole.RECONCILING) {
             facts.add(

@@ -12,6 +12,7 @@ import io.holdfast.catalog.PageToken;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
+import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogResource;
@@ -19,6 +20,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,6 +28,7 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,6 +56,7 @@ public final class CatalogPump {
 
     private final Supplier<ClusterState> record;
     private final Peers peers;
+    private final Silences silences = new Silences("catalog");
     private final Map<Object, Long> done = new ConcurrentHashMap<>();
     private final Map<Way, List<String>> aside = new ConcurrentHashMap<>();
     private final CatalogSweep sweep;
@@ -67,7 +71,25 @@ public final class CatalogPump {
     }
 
     /** A catalog's database at a site. */
-    private record End(CatalogClient client, Endpoint endpoint, Site site) {}
+    private record End(CatalogClient client, Endpoint endpoint, Site site) {
+        CatalogStatus status() throws Silent {
+            try {
+                return client.status();
+            } catch (RemoteException e) {
+                throw new Silent(this, e);
+            }
+        }
+    }
+
+    /** A database has not even said how it is. */
+    private static final class Silent extends Exception {
+        private final End end;
+
+        Silent(End end, RemoteException cause) {
+            super(cause.getMessage(), cause);
+            this.end = end;
+        }
+    }
 
     /** From a database to another; several may follow one. */
     private record Way(UUID origin, Endpoint to) {}
@@ -78,6 +100,7 @@ public final class CatalogPump {
         Site own = lookup.state().epoch().site();
         List<CatalogResource> catalogs = lookup.catalogs();
         boolean level = true;
+        Map<Endpoint, Site> silent = new LinkedHashMap<>();
         for (CatalogResource catalog : catalogs) {
             Optional<End> here = end(lookup, catalog, own);
             Optional<End> there = end(lookup, catalog, own.peer());
@@ -90,12 +113,16 @@ public final class CatalogPump {
                     level &= carry(there.get(), here.get(), only);
                     continue;
                 }
-            } catch (RemoteException | ApiException e) {
+            } catch (Silent | RemoteException | ApiException e) {
                 LOG.debug("Catalog {} is not level: {}", catalog.name(), e.getMessage());
+                if (e instanceof Silent s) {
+                    silent.put(s.end.endpoint(), s.end.site());
+                }
             }
             level = false;
             here.ifPresent(end -> remember(lookup.state(), catalog, end));
         }
+        silences.round(silent, System.currentTimeMillis() * 1_000);
         if (level && isDue(sweep, sweepEvery)) {
             try {
                 sweep.run(lookup);
@@ -112,10 +139,10 @@ public final class CatalogPump {
     }
 
     /** @param only rows of this catalog alone belong to the local site's end; empty: all */
-    private boolean carry(End from, End to, Optional<String> only) throws RemoteException {
+    private boolean carry(End from, End to, Optional<String> only) throws RemoteException, Silent {
         Optional<String> wanted = only.filter(_ -> to.site() == Site.LOCAL);
-        CatalogStatus source = from.client().status();
-        CatalogStatus target = to.client().status();
+        CatalogStatus source = from.status();
+        CatalogStatus target = to.status();
         List<CatalogStatus.Aside> waiting =
                 target.aside().stream().filter(a -> a.origin().equals(source.database())).toList();
         Way way = new Way(source.database(), to.endpoint());
@@ -260,5 +287,12 @@ public final class CatalogPump {
     /** Rows that could not be applied at the other end, in words; of the newest round here. */
     public List<String> setAside() {
         return aside.values().stream().flatMap(List::stream).sorted().toList();
+    }
+
+    /** The rows that are set aside, and the catalogs that did not answer in the newest round. */
+    public List<Fact> facts() {
+        return Stream.<Fact>concat(
+                        setAside().stream().map(Fact.SetAside::new), silences.facts().stream())
+                .toList();
     }
 }

@@ -131,6 +131,26 @@ final class ClientNeeds {
                 "holdfast client show " + f.client());
     }
 
+    static Need empty(Fact.Empty f) {
+        return new Need(
+                "empty-backup",
+                "client " + f.client(),
+                "The newest backup of client "
+                        + f.client()
+                        + " has no file at all. Correct its sources or excludes, or retire it",
+                "holdfast jobs " + f.job());
+    }
+
+    static Need afterFailed(Fact.AfterFailed f) {
+        return new Need(
+                "program-failed",
+                "client " + f.client(),
+                "The program after the newest backup of client "
+                        + f.client()
+                        + " has failed: what was stopped for the backup may still stand still",
+                "holdfast jobs " + f.job());
+    }
+
     private static String hasNone(String client, long goodMicros) {
         return "Client "
                 + client

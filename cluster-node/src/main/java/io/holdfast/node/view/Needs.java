@@ -3,6 +3,7 @@ package io.holdfast.node.view;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.replication.site.MachineReport;
+import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.time.Instant;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 
 /**
  * What needs somebody, told from what is known. Pure. Each kind of {@link Fact} has its rule here, and nowhere else:
@@ -33,6 +35,9 @@ public final class Needs {
 
     /** Longer than the active site is silent when the line between the sites hiccups. */
     static final Duration ABSENT = Duration.ofSeconds(10);
+
+    /** Chunks are shipped while they are written: so long after its end a backup is at both sites. */
+    static final Duration SHIPPED = Duration.ofMinutes(10);
 
     /** A long first backup may hold up deletion for so long. */
     static final Duration KEPT = Duration.ofDays(3);
@@ -132,6 +137,27 @@ public final class Needs {
          */
         record Rto(String client, String group, Duration target, Duration takes, long atMicros)
                 implements Fact {}
+
+        /**
+         * A storage or a catalog in use that does not answer the leader.
+         *
+         * @param type {@code storage} or {@code catalog}
+         * @param endpoint where it is dialled
+         */
+        record Unanswered(String type, Endpoint endpoint, Site site, long sinceMicros)
+                implements Fact {}
+
+        /** Backups that have not reached the other site, though its nodes answer; the oldest of them ended then. */
+        record NotShipped(int pieces, long endedMicros) implements Fact {}
+
+        /** A store whose newest mark or sweep has failed, and why. */
+        record CollectionFailed(Endpoint storage, Site site, String why) implements Fact {}
+
+        /** A client whose newest backup has no file at all. */
+        record Empty(String client, String job) implements Fact {}
+
+        /** A client on which the program after its newest backup has failed. */
+        record AfterFailed(String client, String job) implements Fact {}
 
         /** Damage in the stores of a site, in words. */
         record Damage(Site site, String what) implements Fact {}
@@ -284,6 +310,11 @@ public final class Needs {
                                         f.what(),
                                         "holdfast storage list"));
                 case Fact.Silent f -> silent(f, nowMicros).ifPresent(needs::add);
+                case Fact.Unanswered f -> unanswered(f, nowMicros).ifPresent(needs::add);
+                case Fact.NotShipped f -> notShipped(f, nowMicros).ifPresent(needs::add);
+                case Fact.CollectionFailed f -> needs.add(collectionFailed(f));
+                case Fact.Empty f -> needs.add(ClientNeeds.empty(f));
+                case Fact.AfterFailed f -> needs.add(ClientNeeds.afterFailed(f));
                 case Fact.Disk f -> disk(f, nowMicros).ifPresent(needs::add);
                 case Fact.Index f -> index(f).ifPresent(needs::add);
                 case Fact.Clocks f -> needs.addAll(clocks(f));
@@ -393,6 +424,51 @@ public final class Needs {
                                         : " does not answer since " + time(f.heardMicros()))
                                 + "; start it there",
                         "holdfast server --config node.yml"));
+    }
+
+    private static Optional<Need> unanswered(Fact.Unanswered f, long nowMicros) {
+        if (nowMicros - f.sinceMicros() < micros(ABSENT)) {
+            return Optional.empty();
+        }
+        String subject = f.type() + " " + f.endpoint();
+        return Optional.of(
+                new Need(
+                        "unreachable",
+                        subject,
+                        "The %s of site %s does not answer since %s: no backup gets there."
+                                        .formatted(subject, f.site().word(), time(f.sinceMicros()))
+                                + " Check its address, and that no firewall closes its port",
+                        f.site() == Site.DR
+                                ? "holdfast replication list"
+                                : f.type().equals("catalog")
+                                        ? "holdfast catalog list"
+                                        : "holdfast device list"));
+    }
+
+    private static Optional<Need> notShipped(Fact.NotShipped f, long nowMicros) {
+        if (nowMicros - f.endedMicros() < micros(SHIPPED)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Need(
+                        "not-shipped",
+                        "replication",
+                        "RPO AT RISK since "
+                                + time(f.endedMicros())
+                                + ": "
+                                + f.pieces()
+                                + (f.pieces() == 1 ? " backup has" : " backups have")
+                                + " not reached the other site, though its nodes answer",
+                        "holdfast storage list"));
+    }
+
+    private static Need collectionFailed(Fact.CollectionFailed f) {
+        String store = f.storage() + " at site " + f.site().word();
+        return new Need(
+                "deletion-fails",
+                "storage " + store,
+                "Storage " + store + " cannot delete what has expired: " + f.why(),
+                "holdfast gc status");
     }
 
     private static Optional<Need> disk(Fact.Disk f, long nowMicros) {
@@ -544,7 +620,7 @@ public final class Needs {
     }
 
     static long micros(Duration duration) {
-        return duration.toMillis() * 1000;
+        return TimeUnit.MICROSECONDS.convert(duration);
     }
 
     /** To the second, UTC. */

@@ -13,6 +13,7 @@ import io.holdfast.node.view.Needs.Run;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.ReplState;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Site;
@@ -84,6 +85,16 @@ public final class ScheduledBackups {
                                 leftOut(last),
                                 last.openedMicros(),
                                 last.id().toString()));
+            } else if (last != null
+                    && last.state() == JobState.COMPLETE_WITH_WARNINGS
+                    && last.totals().files() == 0) {
+                facts.add(new Fact.Empty(client.view().name(), last.id().toString()));
+            }
+            if (last != null
+                    && last.row()
+                            .filter(r -> r.optional().containsKey(JobRecord.AFTER_FAILED))
+                            .isPresent()) {
+                facts.add(new Fact.AfterFailed(client.view().name(), last.id().toString()));
             }
         }
         for (Client client : lookup.clients()) {
@@ -94,13 +105,17 @@ public final class ScheduledBackups {
         Map<UUID, RecoveryPoint> points = RecoveryPoint.all(lookup, micros(now));
         for (Client client : lookup.clients()) {
             RecoveryPoint point = points.get(client.id());
-            if (point != null && (point.isMissed(micros(now)) || point.isTooSlow())) {
+            // That the other site is away is told once, not for each client.
+            boolean away = state.repl().mode() != ReplState.Mode.SYNC;
+            if (point != null
+                    && ((away ? point.isLate(micros(now)) : point.isMissed(micros(now)))
+                            || point.isTooSlow())) {
                 facts.add(
                         new Fact.Rpo(
                                 client.view().name(),
                                 client.view().group(),
                                 point.target(),
-                                micros(now) - point.sinceMicros(),
+                                micros(now) - point.greenMicros(),
                                 point.takes(),
                                 point.isTooSlow()));
             }
@@ -220,7 +235,7 @@ public final class ScheduledBackups {
         double takes = point.takes().toMillis() / 1e3;
         return new ClientView.Rpo(
                 TimeSpan.of(point.target()),
-                (micros(now) - point.sinceMicros()) / 1e6,
+                (micros(now) - point.greenMicros()) / 1e6,
                 !point.isMissed(micros(now)),
                 takes,
                 point.isTooSlow() ? "its backups take longer than that" : null);

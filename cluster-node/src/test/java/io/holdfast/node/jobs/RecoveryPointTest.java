@@ -18,6 +18,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
@@ -193,5 +194,17 @@ class RecoveryPointTest {
         clock.set(now());
         scheduler.round();
         assertThat(fired).isNotEmpty();
+    }
+
+    @Test
+    void aBackupHoldsTheTargetOnlyWhereThePolicyWantsIt() {
+        cluster.set(new UUID(0x70, 1), Map.of("greenAt", "dr-data"));
+        JobRecord job = cluster.complete(backup(1, Duration.ofMinutes(1)));
+        assertThat(point().isMissed(cluster.now())).isTrue();
+        assertThat(point().dueMicros())
+                .as("another backup would not help")
+                .isGreaterThan(cluster.now());
+        cluster.markProtected(job);
+        assertThat(point().isMissed(cluster.now())).isFalse();
     }
 }

@@ -355,4 +355,12 @@ class NeedsTest {
                                         "somebody else answered")))
                 .isEmpty();
     }
+
+    @Test
+    void aBackupThatDoesNotArriveIsToldWhileReplicationIsInSync() {
+        List<Needs.Fact> facts = List.of(new Needs.Fact.NotShipped(21, 0));
+        assertThat(Needs.of(facts, 60_000_000)).isEmpty();
+        assertThat(Needs.of(facts, Needs.micros(Needs.SHIPPED)).getFirst().what())
+                .contains("21 backups have not reached the other site");
+    }
 }

@@ -143,4 +143,14 @@ class ScheduledBackupsTest {
         assertThat(ScheduledBackups.ages(cluster.lookup(), began.plusSeconds(3_600)))
                 .containsEntry("crit", 3_600.0);
     }
+
+    @Test
+    void aProgramThatFailedAfterABackupIsToldUntilItWorks() {
+        cluster.delete(TestCluster.NONCRIT);
+        cluster.complete(
+                cluster.backup(TestCluster.CRIT, 1), 5, Map.of(JobRecord.AFTER_FAILED, "true"));
+        assertThat(kinds(DUE)).containsExactly("program-failed of client crit");
+        cluster.complete(cluster.backup(TestCluster.CRIT, 2));
+        assertThat(kinds(DUE)).isEmpty();
+    }
 }

@@ -61,6 +61,9 @@ public record JobRecord(
     /** In a catalog row's free fields: how many files and folders could not be read, or kept. */
     public static final String LEFT_OUT = "leftOut";
 
+    /** In a catalog row's free fields: there when the program after the backup has failed. */
+    public static final String AFTER_FAILED = "afterFailed";
+
     /** The job's id. */
     public UUID id() {
         return job.id();
