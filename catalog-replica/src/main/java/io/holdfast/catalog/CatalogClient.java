@@ -130,13 +130,19 @@ public final class CatalogClient {
 
     /** Every piece that passes the filter, page by page. */
     public List<CatalogPiece> listAll(CatalogFilter filter) throws RemoteException {
+        return newest(filter, Integer.MAX_VALUE);
+    }
+
+    /** The newest pieces, at most so many, from as many pages as that takes. */
+    public List<CatalogPiece> newest(CatalogFilter filter, int most) throws RemoteException {
         List<CatalogPiece> all = new ArrayList<>();
         Optional<PageToken> next = Optional.empty();
         do {
-            CatalogPage page = list(filter, next, CatalogDatabase.MAX_BATCH);
+            CatalogPage page =
+                    list(filter, next, Math.min(most - all.size(), CatalogDatabase.MAX_BATCH));
             all.addAll(page.pieces());
             next = page.next();
-        } while (next.isPresent());
+        } while (next.isPresent() && all.size() < most);
         return all;
     }
 

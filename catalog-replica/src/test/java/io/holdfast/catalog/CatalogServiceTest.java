@@ -258,6 +258,7 @@ final class CatalogServiceTest {
         }
         assertThat(node.list(CatalogFilter.all(), Optional.empty(), 100).pieces()).hasSize(3);
         assertThat(node.listAll(CatalogFilter.all())).hasSize(5);
+        assertThat(node.newest(CatalogFilter.all(), 4)).hasSize(4);
         assertThat(node.readOutbox(0, 100).entries()).hasSize(3);
         assertThat(node.readOutbox(3, 100).entries()).hasSize(2);
     }

@@ -36,6 +36,9 @@ import java.util.function.Supplier;
 final class PieceService {
     private static final Duration LIST_DEADLINE = Duration.ofMinutes(2);
 
+    /** In one answer: two years of hourly backups of a client. */
+    private static final int MOST_PIECES = 20_000;
+
     private final Supplier<RecordView> record;
     private final Peers peers;
     private final Protector protector;
@@ -56,14 +59,11 @@ final class PieceService {
                 Optional.ofNullable(filter.client()).map(lookup::client).map(Client::id);
         CatalogFilter wanted =
                 client.map(id -> CatalogFilter.all().ofClient(id)).orElseGet(CatalogFilter::all);
-        int limit = Math.clamp(filter.limit(), 1, 1000);
+        int limit = Math.clamp(filter.limit(), 1, MOST_PIECES);
         Catalogs<CatalogPiece> asked =
                 Catalogs.ask(
                         Peers.at(lookup, lookup.catalogAddresses(), status.siteToRead(lookup)),
-                        server ->
-                                peers.catalog(server)
-                                        .list(wanted, Optional.empty(), limit)
-                                        .pieces());
+                        server -> peers.catalog(server).newest(wanted, limit));
         List<CatalogPiece> found = filter.partial() ? asked.answered() : asked.whole();
         return found.stream()
                 .map(CatalogPiece::row)
