@@ -25,12 +25,13 @@ import picocli.CommandLine.Parameters;
         })
 final class ExpireCommand extends ApiCommand {
     @Parameters(arity = "1..*", paramLabel = "PIECE", description = "See: holdfast pieces.")
-    private List<UUID> pieces = List.of();
+    private List<ShortId> typed = List.of();
 
     @Mixin private Confirmation confirmation = new Confirmation();
 
     @Override
     int run(ClusterClient cluster, Output output) {
+        List<UUID> pieces = typed.stream().map(id -> id.piece(cluster)).toList();
         confirmation.require(
                 cluster.context().name(),
                 pieces.size()

@@ -42,7 +42,7 @@ final class HoldCommand {
                     required = true,
                     paramLabel = "PIECE",
                     description = "This data piece; see: holdfast pieces.")
-            private @Nullable UUID piece;
+            private @Nullable ShortId piece;
 
             @Option(
                     names = "--client",
@@ -59,7 +59,7 @@ final class HoldCommand {
                     cluster.write(api ->
                             api.hold(
                                     new Requests.Hold(
-                                            what.piece,
+                                            what.piece == null ? null : what.piece.piece(cluster),
                                             what.client,
                                             cluster.context().operator(),
                                             reason,
@@ -84,13 +84,20 @@ final class HoldCommand {
             })
     static final class Release extends ApiCommand {
         @Parameters(index = "0", paramLabel = "HOLD", description = "See: holdfast hold list.")
-        private @Nullable UUID hold;
+        private @Nullable ShortId hold;
 
         @Mixin private Confirmation confirmation = new Confirmation();
 
         @Override
         int run(ClusterClient cluster, Output output) {
-            UUID id = java.util.Objects.requireNonNull(hold);
+            UUID id =
+                    java.util.Objects.requireNonNull(hold)
+                            .among(
+                                    "hold",
+                                    "holdfast hold list",
+                                    () ->
+                                            cluster.read(api -> api.holds()).stream()
+                                                    .map(HoldView::id));
             confirmation.require(
                     cluster.context().name(),
                     "What hold " + id + " names may expire again, as its policy says.",

@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
         })
 final class JobsCommand extends ApiCommand {
     @Parameters(index = "0", arity = "0..1", paramLabel = "ID", description = "One job.")
-    private @Nullable UUID id;
+    private @Nullable ShortId id;
 
     @Option(names = "--client", paramLabel = "CLIENT", description = "Only this client's.")
     private @Nullable String client;
@@ -40,8 +40,8 @@ final class JobsCommand extends ApiCommand {
 
     @Override
     int run(ClusterClient cluster, Output output) {
-        UUID one = id;
-        if (one != null) {
+        if (id != null) {
+            UUID one = id.job(cluster);
             JobView job =
                     cancel
                             ? cluster.write(api -> api.cancelJob(one))

@@ -114,10 +114,15 @@ final class RehearseCommand extends ApiCommand {
             footer = {"", "Example: holdfast rehearse show 0192..."})
     static final class Show extends ApiCommand {
         @Parameters(index = "0", paramLabel = "ID", description = "The report.")
-        private UUID id = new UUID(0, 0);
+        private ShortId typed = new ShortId("");
 
         @Override
         int run(ClusterClient cluster, Output output) {
+            UUID id =
+                    typed.among(
+                            "report",
+                            "holdfast rehearse list",
+                            () -> reports(cluster).stream().map(r -> r.id()));
             RehearsalResource report =
                     reports(cluster).stream()
                             .filter(r -> r.id().equals(id))

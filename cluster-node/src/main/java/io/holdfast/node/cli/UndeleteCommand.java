@@ -29,7 +29,7 @@ final class UndeleteCommand extends ApiCommand {
             arity = "0..*",
             paramLabel = "ID",
             description = "Of data pieces and holds, as listed.")
-    private List<UUID> ids = List.of();
+    private List<ShortId> typed = List.of();
 
     @Option(
             names = "--reason",
@@ -40,13 +40,23 @@ final class UndeleteCommand extends ApiCommand {
 
     @Override
     int run(ClusterClient cluster, Output output) {
-        if (ids.isEmpty()) {
+        if (typed.isEmpty()) {
             List<EndingView> endings = cluster.read(api -> api.endings());
             output.result(
                     endings,
                     endings.isEmpty() ? "Nothing is about to end." : show(endings, "ENDS"));
             return ExitCode.DONE;
         }
+        List<UUID> ids =
+                typed.stream()
+                        .map(id ->
+                                id.among(
+                                        "ending",
+                                        "holdfast undelete",
+                                        () ->
+                                                cluster.read(api -> api.endings()).stream()
+                                                        .map(EndingView::id)))
+                        .toList();
         Saved<List<EndingView>> saved =
                 cluster.write(api ->
                         api.takeBack(

@@ -44,11 +44,13 @@ final class VerifyCommand extends ApiCommand {
             names = "--piece",
             paramLabel = "ID",
             description = "Read this data piece alone, at every store that should have it.")
-    private @Nullable UUID piece;
+    private @Nullable ShortId piece;
 
     @Override
     int run(ClusterClient cluster, Output output) throws InterruptedException {
-        Requests.Verify request = new Requests.Verify(Jobs.newId(), piece, heal);
+        Requests.Verify request =
+                new Requests.Verify(
+                        Jobs.newId(), piece == null ? null : piece.piece(cluster), heal);
         VerificationView view = new VerificationView(List.of());
         try (Output.Progress progress = output.progress()) {
             long heard = System.nanoTime();

@@ -1,0 +1,86 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Requests;
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+
+/** An id as a person types it: all of it, or a beginning of at least four characters that no other one has. */
+record ShortId(String text) {
+    /** So many of the newest pieces or jobs are searched for a beginning. */
+    private static final int MOST = 20_000;
+
+    private static final String PATTERN = "00000000-0000-0000-0000-000000000000";
+
+    /** Reads a word of the command line. */
+    static ShortId parse(String word) {
+        String text = word.toLowerCase(Locale.ROOT);
+        if (text.length() < 4 || !PATTERN.startsWith(text.replaceAll("[0-9a-f]", "0"))) {
+            throw new CommandLine.TypeConversionException(
+                    "'"
+                            + word
+                            + "' is not an id; expected a UUID as pieces and jobs show it, or its beginning");
+        }
+        return new ShortId(text);
+    }
+
+    UUID piece(ClusterClient cluster) {
+        return among(
+                "data piece",
+                "holdfast pieces",
+                () ->
+                        cluster
+                                .read(api -> api.pieces(new Requests.PieceFilter(null, MOST)))
+                                .stream()
+                                .map(PieceView::piece));
+    }
+
+    UUID job(ClusterClient cluster) {
+        return among(
+                "job",
+                "holdfast jobs",
+                () ->
+                        cluster
+                                .read(api -> api.jobs(new Requests.JobFilter(null, null, MOST)))
+                                .stream()
+                                .map(JobView::id));
+    }
+
+    /**
+     * The one id that is meant.
+     *
+     * @param listing the command that shows them
+     * @param known not asked when all of the id was typed
+     * @throws Problem when none begins so, or several do
+     */
+    UUID among(String what, String listing, Supplier<Stream<UUID>> known) {
+        if (text.length() == PATTERN.length()) {
+            return UUID.fromString(text);
+        }
+        List<String> found =
+                known.get()
+                        .map(UUID::toString)
+                        .filter(id -> id.startsWith(text))
+                        .distinct()
+                        .limit(5)
+                        .toList();
+        if (found.isEmpty()) {
+            throw new Problem(
+                    ExitCode.FAILED,
+                    "No " + what + " begins with " + text + ".",
+                    "See: " + listing);
+        }
+        if (found.size() > 1) {
+            throw new Problem(
+                    ExitCode.USAGE,
+                    "More than one " + what + " begins with " + text + ".",
+                    "Type more of it: " + String.join(", ", found));
+        }
+        return UUID.fromString(found.getFirst());
+    }
+}
