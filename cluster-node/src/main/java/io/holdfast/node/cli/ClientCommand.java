@@ -201,7 +201,7 @@ final class ClientCommand {
             name = "enrol",
             description =
                     "Give a client's agents new keys and certificates: after it was revoked, or"
-                            + " when its folder is lost.",
+                            + " when its folder is lost. The old keys stay good unless it was revoked before.",
             footer = {"", "Example: holdfast client enrol crit --passphrase-file passphrase.txt"})
     static final class Enrol extends ApiCommand {
         @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")

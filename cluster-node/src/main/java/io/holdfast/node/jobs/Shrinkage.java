@@ -265,7 +265,7 @@ record Shrinkage(String source, How how, long before, long now) {
         return without.stream()
                 .map(source ->
                         "The backup lacks "
-                                + source
+                                + quoted(AgentWords.line(source))
                                 + ", or most of it; "
                                 + backup.flatMap(b -> whole(state, b.client(), source))
                                         .map(j ->
@@ -329,14 +329,14 @@ record Shrinkage(String source, How how, long before, long now) {
             }
             case UNMOUNTED ->
                     "A disk was mounted at "
-                            + source
+                            + quoted(AgentWords.line(source))
                             + " at the last good backup, and none is now: what is on it is not in this"
                             + " backup. The backups before stay. Mount it; if that is right, say so"
                             + " with: "
                             + again;
             case HALF_RESTORED ->
                     "A restore into "
-                            + source
+                            + quoted(AgentWords.line(source))
                             + " was interrupted, or still went on: this backup has what it had written so"
                             + " far. The backups before stay. Repeat the restore, or remove what it left"
                             + " there, whose names begin with .holdfast-";

@@ -36,7 +36,7 @@ final class Listed {
     private static EntryView entry(ListEntry e) {
         return new EntryView(
                 PathBytes.text(e.getPath().toByteArray()),
-                e.getType(),
+                e.getType().equals(EntryView.more(0).type()) ? "unknown" : e.getType(),
                 e.getMode(),
                 e.getUid(),
                 e.getGid(),
