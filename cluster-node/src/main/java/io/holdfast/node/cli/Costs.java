@@ -42,9 +42,10 @@ record Costs(ForecastView forecast) {
         return lines;
     }
 
-    /** The same, a line each, the first so many. */
+    /** The same and what would be weaker, a line each, the first so many. */
     String text() {
         List<String> lines = lines();
+        lines.addAll(forecast.weaker());
         StringBuilder text = new StringBuilder();
         lines.stream().limit(SHOWN).forEach(l -> text.append("! ").append(l).append('\n'));
         if (lines.size() > SHOWN) {
@@ -77,9 +78,11 @@ record Costs(ForecastView forecast) {
                     refusals().strip(),
                     "Nothing was changed. Correct that first.");
         }
-        List<String> lines = lines();
-        if (!lines.isEmpty()) {
+        if (!text().isEmpty()) {
             output.note(text().strip());
+        }
+        // What is only weaker is told, not asked about: it can be set back.
+        if (!lines().isEmpty()) {
             confirmation.require(
                     cluster.context().name(), "The lines with ! say what that costs.", output);
         }

@@ -187,7 +187,8 @@ final class ResourceService {
                 Forecast.stopped(before, after),
                 Forecast.unreachable(before, after),
                 Forecast.dropped(before, after),
-                Forecast.locked(before, after));
+                Forecast.locked(before, after),
+                Weakening.of(before, after));
     }
 
     /** Whether any client's pieces are kept for another time than before. */

@@ -407,6 +407,7 @@ class CommandTest {
                         List.of("crit"),
                         List.of(),
                         List.of("/srv of client crit"),
+                        List.of(),
                         List.of());
         try {
             Result r = asked("group", "set", "standard", "--schedule", "nightly2");
@@ -422,6 +423,7 @@ class CommandTest {
             LOCAL.forecast =
                     new ForecastView(
                             List.of(new ForecastView.Refusal("group standard", "No.", "Go on.")),
+                            List.of(),
                             List.of(),
                             List.of(),
                             List.of(),
@@ -941,7 +943,8 @@ class CommandTest {
                         List.of(),
                         List.of(),
                         List.of(),
-                        List.of("keep-35-days"));
+                        List.of("keep-35-days"),
+                        List.of());
         Result asked = asked("policy", "set", "keep-35-days", "--lock", "P30D");
         LOCAL.forecast = costs;
         assertThat(asked.code()).isEqualTo(ExitCode.USAGE);

@@ -117,4 +117,22 @@ class ForecastTest {
                         new RetentionView.AtSite("local", local, ""),
                         new RetentionView.AtSite("dr", dr, "")));
     }
+
+    private List<String> weaker(Resource.Type type, String field, String value) {
+        return Weakening.of(
+                RecordView.in(now), RecordView.in(after(put(first(type), field, value))));
+    }
+
+    @Test
+    void whatIsProtectedLessIsNamedOnceForAllClients() {
+        assertThat(weaker(Resource.Type.POLICY, "retention", "P15D"))
+                .hasSize(2)
+                .allMatch(
+                        l -> l.startsWith("Client crit and 1 more") && l.contains("P15D instead"));
+        assertThat(weaker(Resource.Type.POLICY, "retention", "P99D")).isEmpty();
+        assertThat(weaker(Resource.Type.CLIENT, "exclude", "*"))
+                .containsExactly("Client crit: its excludes leave out everything.");
+        assertThat(weaker(Resource.Type.DEVICE, "storage", "127.10.11.9:6543"))
+                .anyMatch(l -> l.contains("has no storage at 127.10.11.9:6543"));
+    }
 }

@@ -11,6 +11,7 @@ import java.util.List;
  * @param unreachable endpoints in use that could no longer be dialled while DR is active
  * @param dropped folders that would be in no backup any more, each with its client, as in {@code /srv of client db1}
  * @param locked policies that would lock what is made under them: nobody can take that back
+ * @param weaker what would be protected less from then on, and can be set back without a loss; a sentence each
  */
 public record ForecastView(
         List<Refusal> refused,
@@ -18,10 +19,12 @@ public record ForecastView(
         List<String> stopped,
         List<String> unreachable,
         List<String> dropped,
-        List<String> locked) {
+        List<String> locked,
+        List<String> weaker) {
     /** Changes that cost nothing. */
     public static final ForecastView NOTHING =
-            new ForecastView(List.of(), List.of(), List.of(), List.of(), List.of(), List.of());
+            new ForecastView(
+                    List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), List.of());
 
     /** Copies the lists. */
     public ForecastView {
@@ -31,6 +34,7 @@ public record ForecastView(
         unreachable = List.copyOf(unreachable);
         dropped = List.copyOf(dropped);
         locked = List.copyOf(locked);
+        weaker = List.copyOf(weaker);
     }
 
     /**

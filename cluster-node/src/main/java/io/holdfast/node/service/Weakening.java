@@ -1,0 +1,122 @@
+package io.holdfast.node.service;
+
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.node.record.RecordView.Client;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Retention;
+import io.holdfast.standard.Site;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** What a change of the resource DB protects less than before, though nothing is lost by it at once. Pure. */
+final class Weakening {
+    private static final Set<String> EVERYTHING = Set.of("*", "**", "/*", "/**", "**/*");
+
+    private Weakening() {}
+
+    /** A sentence for each kind of weakening, however many clients it concerns. */
+    static List<String> of(RecordView before, RecordView after) {
+        Map<String, List<String>> clients = new LinkedHashMap<>();
+        for (Client now : after.clients()) {
+            before.client(now.id()).stream()
+                    .flatMap(was -> of(before, was, after, now).stream())
+                    .forEach(what ->
+                            clients.computeIfAbsent(what, _ -> new ArrayList<>())
+                                    .add(now.view().name()));
+        }
+        List<String> lines = new ArrayList<>();
+        clients.forEach((what, names) ->
+                lines.add(
+                        "Client "
+                                + names.getFirst()
+                                + (names.size() > 1 ? " and " + (names.size() - 1) + " more" : "")
+                                + ": "
+                                + what
+                                + "."));
+        Set<String> unserved = unserved(after);
+        unserved.removeAll(unserved(before));
+        lines.addAll(unserved);
+        return lines;
+    }
+
+    private static List<String> of(RecordView before, Client was, RecordView after, Client now) {
+        List<String> found = new ArrayList<>();
+        PolicyResource old = before.policy(was);
+        PolicyResource next = after.policy(now);
+        for (Site site : List.of(Site.LOCAL, Site.DR)) {
+            if (next.retentionAt(site).isSurelyShorterThan(old.retentionAt(site))) {
+                found.add(
+                        "site %s keeps backups for %s instead of %s, also those that it has"
+                                .formatted(
+                                        site.word(),
+                                        next.retentionAt(site),
+                                        old.retentionAt(site)));
+            }
+        }
+        if (next.greenAt().compareTo(old.greenAt()) < 0) {
+            found.add(
+                    "a backup is green at "
+                            + next.greenAt().word()
+                            + ", before the other site has its data");
+        }
+        if (next.lock().compareTo(old.lock()) < 0) {
+            found.add("new backups are no longer locked for " + Retention.of(old.lock()));
+        }
+        if (was.view().critical() && !now.view().critical()) {
+            found.add("no longer critical");
+        }
+        if (excludesAll(now) && !excludesAll(was)) {
+            found.add("its excludes leave out everything");
+        }
+        return found;
+    }
+
+    private static boolean excludesAll(Client client) {
+        List<String> patterns = client.view().rules().exclude();
+        return patterns.stream().anyMatch(EVERYTHING::contains)
+                && patterns.stream().noneMatch(p -> p.startsWith("!"));
+    }
+
+    /** Storages and catalogs that are dialled where no node has that role. */
+    private static Set<String> unserved(RecordView record) {
+        Set<String> lines = new TreeSet<>();
+        record.devices()
+                .forEach(d ->
+                        unserved(
+                                record,
+                                d.storage(),
+                                NodeConfig.STORAGE,
+                                "Device " + d.name(),
+                                lines));
+        record.catalogs()
+                .forEach(c ->
+                        unserved(
+                                record,
+                                c.address(),
+                                NodeConfig.CATALOG_SERVER,
+                                "Catalog " + c.name(),
+                                lines));
+        return lines;
+    }
+
+    private static void unserved(
+            RecordView record, Endpoint logical, String role, String what, Set<String> lines) {
+        for (Site site : List.of(Site.LOCAL, Site.DR)) {
+            record.at(logical, site)
+                    .filter(at ->
+                            record.mbr().nodes(site).stream()
+                                    .noneMatch(n ->
+                                            n.host().equals(at.host()) && n.roles().contains(role)))
+                    .ifPresent(at ->
+                            lines.add(
+                                    "%s: site %s has no %s at %s, so no backup gets there."
+                                            .formatted(what, site.word(), role, at)));
+        }
+    }
+}
