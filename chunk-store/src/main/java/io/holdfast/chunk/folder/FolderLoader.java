@@ -6,9 +6,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /**
@@ -22,6 +25,7 @@ final class FolderLoader {
     private final SortedSet<Integer> packs;
     private final SortedSet<Integer> indexes;
     private final Set<Integer> headless = new HashSet<>();
+    private final NavigableMap<Integer, Integer> stamps = new TreeMap<>();
     private final boolean storeFile;
     private Optional<UUID> incarnation;
 
@@ -99,6 +103,12 @@ final class FolderLoader {
         return Math.max(pack, index);
     }
 
+    /** The stamp in a pack's header; where that is lost, in the last whole header before it. */
+    int stamp(int sequence) {
+        Map.Entry<Integer, Integer> known = stamps.floorEntry(sequence);
+        return known == null ? PackFormat.NO_STAMP : known.getValue();
+    }
+
     /** What {@link #load} has found to be told. */
     List<Finding> findings() {
         return List.copyOf(findings);
@@ -150,7 +160,7 @@ final class FolderLoader {
             }
             return indexed(name, index.get(), fileBytes);
         }
-        PackScanner.Scan scan = PackScanner.scan(home, sequence);
+        PackScanner.Scan scan = PackScanner.scan(home, sequence, stamp(sequence));
         if (scan.entries().isEmpty() && scan.holes().isEmpty() && !headerWhole && last) {
             // A crash while it was made: it never held a durable frame. The store makes it again.
             add(Finding.Kind.TORN_TAIL, name + " was never finished; it holds nothing");
@@ -263,6 +273,7 @@ final class FolderLoader {
                                     sequence,
                                     incarnation.map(UUID::toString).orElse("?")));
         }
+        stamps.put(sequence, header.get().stamp());
         return true;
     }
 

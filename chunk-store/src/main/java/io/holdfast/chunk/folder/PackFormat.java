@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
@@ -24,13 +25,17 @@ import java.util.zip.CRC32C;
  * 0       4      magic "HFPK"                   0       4      magic "HFRC"
  * 4       4      version, 2                     4       4      bytes of the frame
  * 8       16     store incarnation, UUID        8       32     id of the frame: its SHA-256
- * 24      8      sequence number of the pack    40      4      reserved, 0
- * 32      28     reserved, 0                    44      4      CRC-32C of the 44 bytes before
- * 60      4      CRC-32C of the 60 bytes before 48             the frame
+ * 24      8      sequence number of the pack    40      4      stamp
+ * 32      4      stamp                          44      4      CRC-32C of the 44 bytes before
+ * 36      24     reserved, 0                    48             the frame
+ * 60      4      CRC-32C of the 60 bytes before
  * </pre>
  *
  * <p>The id stands beside the frame as well as in the index, so that an index can be rebuilt
  * from its pack without believing damaged bytes, and a torn tail can be told from a whole one.
+ *
+ * <p>The stamp is a random number that never leaves the store's disk. It tells the store's own record
+ * headers from those that a client has written into the body of a frame.
  */
 final class PackFormat {
     static final int HEADER_BYTES = 64;
@@ -39,6 +44,9 @@ final class PackFormat {
 
     /** Frames after which a pack is sealed however small it is: its index is in memory while it is written. */
     static final int MAX_FRAMES = 1 << 16;
+
+    /** In the place of a stamp that is unknown, or was not written: older programs wrote none. */
+    static final int NO_STAMP = 0;
 
     static final int RECORD_MAGIC = 0x48465243;
     private static final int MAGIC = 0x4846504b;
@@ -66,19 +74,24 @@ final class PackFormat {
         return Optional.of(Long.parseLong(name.substring(0, NAME_DIGITS)));
     }
 
-    static byte[] header(UUID incarnation, long sequence) {
+    /** A stamp that nobody can foresee. */
+    static int newStamp() {
+        return new SecureRandom().ints().filter(n -> n != NO_STAMP).findFirst().orElseThrow();
+    }
+
+    static byte[] header(UUID incarnation, long sequence, int stamp) {
         byte[] header = new byte[HEADER_BYTES];
         ByteBuffer out = ByteBuffer.wrap(header);
         out.putInt(MAGIC).putInt(VERSION);
         out.putLong(incarnation.getMostSignificantBits());
         out.putLong(incarnation.getLeastSignificantBits());
-        out.putLong(sequence);
+        out.putLong(sequence).putInt(stamp);
         out.putInt(HEADER_BYTES - 4, crc(header, 0, HEADER_BYTES - 4));
         return header;
     }
 
     /** What a pack's header says. */
-    record Header(UUID incarnation, long sequence) {}
+    record Header(UUID incarnation, long sequence, int stamp) {}
 
     /**
      * Reads a pack's header; empty when its bytes are damaged or incomplete.
@@ -101,12 +114,13 @@ final class PackFormat {
                             + version
                             + " is unknown here; open it with the program that wrote it");
         }
-        return Optional.of(new Header(new UUID(in.getLong(8), in.getLong(16)), in.getLong(24)));
+        return Optional.of(
+                new Header(new UUID(in.getLong(8), in.getLong(16)), in.getLong(24), in.getInt(32)));
     }
 
-    static void writeRecord(byte[] target, int frameBytes, ChunkId id) {
+    static void writeRecord(byte[] target, int frameBytes, ChunkId id, int stamp) {
         ByteBuffer out = ByteBuffer.wrap(target);
-        out.putInt(RECORD_MAGIC).putInt(frameBytes).put(id.bytes()).putInt(0);
+        out.putInt(RECORD_MAGIC).putInt(frameBytes).put(id.bytes()).putInt(stamp);
         out.putInt(crc(target, 0, RECORD_BYTES - 4));
     }
 
@@ -121,6 +135,11 @@ final class PackFormat {
                                 == crc(bytes, offset, RECORD_BYTES - 4)
                 ? frameBytes
                 : -1;
+    }
+
+    /** The stamp in the whole record header at {@code offset}. */
+    static int stamp(byte[] bytes, int offset) {
+        return ByteBuffer.wrap(bytes).getInt(offset + 40);
     }
 
     /** The id in a whole record header. */

@@ -17,6 +17,10 @@ import java.util.List;
  * stands <em>before</em> a whole record is damage, kept and named; what stands after the last whole
  * record is a torn tail, to be cut off. Cutting can lose only bytes that are of no use any more, and
  * one flipped bit never costs the frames behind it.
+ *
+ * <p>A frame's body is a client's word, and may look like records. So a frame whose record header is
+ * whole is never looked into, and after damage only a header with the store's stamp counts. Where no
+ * stamp is known, whole frames are still salvaged, but nothing else that was found is believed.
  */
 final class PackScanner {
     private static final int SEARCH_BYTES = 1 << 20;
@@ -27,6 +31,12 @@ final class PackScanner {
     private final List<PackIndexFile.Entry> entries = new ArrayList<>();
     private final List<Hole> holes = new ArrayList<>();
     private byte[] frame = new byte[1 << 20];
+
+    /** Of the last record that is surely the store's own; before the first, of the pack. */
+    private int stamp;
+
+    /** Whether a search without a stamp has led here, perhaps into the body of a frame. */
+    private boolean guessing;
 
     /** Bytes before a whole record that are none. */
     record Hole(long from, long to) {}
@@ -40,16 +50,17 @@ final class PackScanner {
      */
     record Scan(List<PackIndexFile.Entry> entries, List<Hole> holes, long end, long fileBytes) {}
 
-    private PackScanner(String name, PackHome.Reader file) throws IOException {
+    private PackScanner(String name, PackHome.Reader file, int stamp) throws IOException {
+        this.stamp = stamp;
         this.name = name;
         this.file = file;
         this.fileBytes = file.bytes();
     }
 
-    static Scan scan(PackHome home, int pack) throws IOException {
+    static Scan scan(PackHome home, int pack, int stamp) throws IOException {
         String name = home.packName(pack);
         try (PackHome.Reader file = home.open(pack)) {
-            return new PackScanner(name, file).scan();
+            return new PackScanner(name, file, stamp).scan();
         } catch (EOFException e) {
             throw new StoreException.Failed("Pack " + name + " shrank while it was read", e);
         }
@@ -61,6 +72,11 @@ final class PackScanner {
         List<PackIndexFile.Entry> doubtful = new ArrayList<>();
         while (at < fileBytes) {
             int frameBytes = recordAt(at);
+            if (frameBytes >= 0 && at == end && !guessing) {
+                stamp = PackFormat.stamp(frame, 0);
+            } else if (!isStamped(frame, 0)) {
+                frameBytes = -1;
+            }
             PackIndexFile.Entry entry = frameBytes < 0 ? null : entryAt(at, frameBytes);
             if (entry != null && !entry.damaged()) {
                 if (end < at) {
@@ -71,17 +87,22 @@ final class PackScanner {
                 entries.add(entry);
                 at += PackFormat.RECORD_BYTES + frameBytes;
                 end = at;
-            } else if (frameBytes >= 0 && complete(at, frameBytes)) {
-                // The record header is whole, so it says where the next one is.
+            } else if (frameBytes >= 0 && !guessing) {
+                // The record header is whole, so it says where the next one is, if any.
                 if (entry != null) {
                     doubtful.add(entry);
                 }
                 at += PackFormat.RECORD_BYTES + frameBytes;
             } else {
+                guessing = stamp == PackFormat.NO_STAMP;
                 at = nextRecord(at + 1);
             }
         }
         return new Scan(entries, holes, Math.min(end, fileBytes), fileBytes);
+    }
+
+    private boolean isStamped(byte[] bytes, int offset) {
+        return stamp == PackFormat.NO_STAMP || PackFormat.stamp(bytes, offset) == stamp;
     }
 
     private boolean complete(long at, int frameBytes) {
@@ -113,7 +134,7 @@ final class PackScanner {
         try {
             kind = Frame.parse(frame, 0, frameBytes).kind();
         } catch (StoreException.Corrupt e) {
-            if (!damaged) {
+            if (!damaged && !guessing) {
                 throw new StoreException.Corrupt(
                         "Refused pack %s: the frame at offset %d is whole, but: %s"
                                 .formatted(name, at, e.getMessage()));
@@ -136,6 +157,7 @@ final class PackScanner {
                         && window[i + 1] == 'F'
                         && window[i + 2] == 'R'
                         && window[i + 3] == 'C'
+                        && isStamped(window, i)
                         && PackFormat.frameBytes(window, i) >= 0) {
                     return at + i;
                 }

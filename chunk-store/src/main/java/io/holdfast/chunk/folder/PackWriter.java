@@ -84,6 +84,7 @@ final class PackWriter {
     private @Nullable OpenPack tail;
     private final List<OpenPack> rolled = new ArrayList<>();
     private int lastSequence;
+    private int stamp;
     private int packCount;
     private int durableNames;
     private boolean syncing;
@@ -113,15 +114,21 @@ final class PackWriter {
     /** Takes over the packs that opening has found, and publishes their frames. Called once, before all else. */
     void recover(FolderLoader found) throws IOException {
         lastSequence = found.lastSequence();
-        found.load(pack -> adopt(pack, pack.sequence() == lastSequence));
+        int inherited = found.stamp(lastSequence);
+        stamp = inherited == PackFormat.NO_STAMP ? PackFormat.newStamp() : inherited;
+        found.load(pack -> adopt(pack, pack.sequence() == lastSequence, stamp == inherited));
         home.syncNames();
         durableNames = lastSequence;
         index.publish(index.size());
         durableEnd = index.size() == 0 ? LogPosition.START : index.get(index.size() - 1).after();
     }
 
-    /** Takes a pack that was found into the index; makes it durable and gives it an index file. */
-    private void adopt(FolderLoader.Pack pack, boolean last) throws IOException {
+    /**
+     * Takes a pack that was found into the index; makes it durable and gives it an index file.
+     *
+     * @param stamped whether the last pack has this writer's stamp; only then it is written on
+     */
+    private void adopt(FolderLoader.Pack pack, boolean last, boolean stamped) throws IOException {
         if (pack.end() < PackFormat.HEADER_BYTES) {
             // Never finished, holds nothing: the next append makes a pack of this number.
             home.drop(pack.sequence());
@@ -153,7 +160,7 @@ final class PackWriter {
                         pack.entries(),
                         pack.end(),
                         pack.end());
-        boolean keep = last && pack.appendable() && pack.end() < packBytes;
+        boolean keep = last && stamped && pack.appendable() && pack.end() < packBytes;
         try {
             file.sync();
         } catch (IOException e) {
@@ -211,7 +218,7 @@ final class PackWriter {
         PackHome.Appender file = null;
         try {
             file = home.appendTo(sequence, 0);
-            byte[] header = PackFormat.header(incarnation, sequence);
+            byte[] header = PackFormat.header(incarnation, sequence, stamp);
             file.write(header, 0, header.length);
         } catch (IOException e) {
             // No frame is in it: removing it leaves the store as it was.
@@ -237,7 +244,7 @@ final class PackWriter {
 
     private void write(OpenPack pack, ChunkId id, byte[] frame, int offset, int length)
             throws IOException {
-        PackFormat.writeRecord(recordHeader, length, id);
+        PackFormat.writeRecord(recordHeader, length, id, stamp);
         try {
             pack.file.write(recordHeader, 0, recordHeader.length);
             pack.file.write(frame, offset, length);

@@ -115,6 +115,7 @@ class FolderRecoveryTest {
         Path golden = temporary.resolve("golden");
         Files.createDirectories(golden.resolve("packs"));
         StoreFile.write(Disk.REAL, golden, Samples.INCARNATION);
+        Files.write(pack(golden, 1), PackFormat.header(Samples.INCARNATION, 1, 0x53544d50));
         List<byte[]> piece = Samples.pieceFrames(3, 4);
         FolderChunkStore.Options options = new FolderChunkStore.Options(4096);
         try (FolderChunkStore store = FolderChunkStore.open(golden, options);
@@ -132,7 +133,7 @@ class FolderRecoveryTest {
         Golden.assertTextMatches("store-file.txt", Files.readString(golden.resolve("STORE")));
         Path old = temporary.resolve("old");
         Files.createDirectories(old.resolve("packs"));
-        Files.write(pack(old, 1), Golden.read("store-pack.hex"));
+        Files.write(pack(old, 1), Golden.read("store-pack-unstamped.hex"));
         Files.write(index(old, 1), Golden.read("store-index.hex"));
         Files.copy(Path.of("src/test/resources/golden/store-file.txt"), old.resolve("STORE"));
         try (FolderChunkStore store = FolderChunkStore.open(old, options)) {
@@ -434,6 +435,18 @@ class FolderRecoveryTest {
                 assertThat(store.read(Samples.id(frames.get(i % 30)))).isNotNull();
                 assertThat(Thread.interrupted()).isTrue();
             }
+        }
+    }
+
+    @Test
+    void aTailWithoutAStampIsReadAndSealed() throws Exception {
+        Files.createDirectories(folder().resolve("packs"));
+        Files.write(pack(folder(), 1), Golden.read("store-pack-unstamped.hex"));
+        frames.addAll(Samples.pieceFrames(3, 4));
+        fill(folder(), 0, 1);
+        assertThat(index(folder(), 1)).exists();
+        try (FolderChunkStore store = FolderChunkStore.open(folder(), SMALL)) {
+            assertHoldsAll(store);
         }
     }
 }
