@@ -67,6 +67,12 @@ final class FolderCollector {
     /** Deleted, and still in the index of their pack. */
     private final BitSet leaving = new BitSet();
 
+    /** What the last mark has reached; only the mark or sweep under way uses it. */
+    private BitSet marked = new BitSet();
+
+    /** The PIECE frames that the last mark has not reached; used as {@link #marked} is. */
+    private BitSet unmarkedPieces = new BitSet();
+
     private GcState state;
     private boolean working;
     private long deletedFrames;
@@ -172,6 +178,7 @@ final class FolderCollector {
         }
         long run = ((GcEffect.Walk) decision.effects().getLast()).run();
         BitSet reached = new BitSet();
+        BitSet pieces = new BitSet();
         try {
             PartPieces parts = new PartPieces(order.leaderMicros());
             for (int n = 0; n < end; n++) {
@@ -179,6 +186,7 @@ final class FolderCollector {
                 if (at.damaged()) {
                     reached.set(n); // whether somebody needs it is for the repair to say
                 } else if (at.kind() == FrameKind.PIECE && !index.gone(n)) {
+                    pieces.set(n);
                     PieceHeader piece = PieceHeader.parse(reader.read(at.id()));
                     if (piece.part() || !ended.disown(piece.job(), at.id())) {
                         parts.add(n, piece);
@@ -189,8 +197,11 @@ final class FolderCollector {
                     }
                 }
             }
-            parts.parts().forEach(part -> roots.set(part.frame(), !parts.isOver(part)));
+            BitSet keptParts = new BitSet();
+            parts.parts().forEach(part -> keptParts.set(part.frame(), !parts.isOver(part)));
             Reach.from(roots, n -> children(n, true), reached);
+            // After the whole pieces, so that what they share with others is checked.
+            Reach.from(keptParts, n -> children(n, false), reached);
             Reach.from(pinned, n -> children(n, false), reached);
         } catch (IOException | RuntimeException e) {
             synchronized (this) {
@@ -198,6 +209,9 @@ final class FolderCollector {
             }
             throw e;
         }
+        pieces.andNot(reached);
+        unmarkedPieces = pieces;
+        marked = reached;
         long lasted = (System.nanoTime() - began) / 1000;
         synchronized (this) {
             fossils.resurrectAll(reached);
@@ -216,7 +230,7 @@ final class FolderCollector {
     /**
      * What a frame names.
      *
-     * @param all whether everything must be held: below a piece that stays, what a missing node refers
+     * @param all whether everything must be held: below a whole piece that stays, what a missing node refers
      *     to is not known, and may be sent again
      */
     private int[] children(int number, boolean all) throws IOException {
@@ -257,28 +271,64 @@ final class FolderCollector {
     List<GcEffect> sweep(GcEvent.Order order, GcEvent.Standing standing) throws IOException {
         beginWork();
         try {
-            List<GcEffect> effects;
-            BitSet gone;
-            synchronized (this) {
-                effects = step(new GcEvent.SweepOrdered(order, standing)).effects();
-                if (effects.getLast() instanceof GcEffect.Delete ready) {
-                    BitSet deleted = fossils.delete(ready.runs());
-                    deletedFrames += deleted.cardinality();
-                    deletedBytes += bytes(deleted);
-                    index.remove(deleted);
-                    leaving.or(deleted);
-                    proof.forget();
-                    step(new GcEvent.Emptied(ready.runs()));
-                }
-                gone = (BitSet) leaving.clone();
-            }
+            List<GcEffect> effects = spareAndDelete(new GcEvent.SweepOrdered(order, standing));
             if (effects.getLast() instanceof GcEffect.Delete) {
-                leave(gone);
+                leave(leaving());
             }
             return effects;
         } finally {
             endWork();
         }
+    }
+
+    /**
+     * Deletes what is ready, except below a PIECE that stays held: a session may have resurrected that
+     * frame alone, and it may become a root again. Sessions go on during a walk, hence the rounds.
+     */
+    private List<GcEffect> spareAndDelete(GcEvent.SweepOrdered ordered) throws IOException {
+        BitSet spared = (BitSet) marked.clone();
+        while (true) {
+            BitSet survivors;
+            synchronized (this) {
+                fossils.resurrectAll(spared);
+                survivors = survivors(ordered);
+                survivors.andNot(spared);
+                if (survivors.isEmpty()) {
+                    return delete(ordered);
+                }
+            }
+            Reach.from(survivors, n -> children(n, false), spared);
+        }
+    }
+
+    /** The unmarked pieces that this sweep would leave held; none when it would delete nothing. */
+    private synchronized BitSet survivors(GcEvent.SweepOrdered ordered) {
+        BitSet survivors = new BitSet();
+        if (GcMachine.step(state, ordered).effects().getLast() instanceof GcEffect.Delete ready) {
+            unmarkedPieces.stream()
+                    .filter(n -> !ready.runs().contains(fossils.run(n)))
+                    .filter(n -> index.number(index.get(n).id()) == n)
+                    .forEach(survivors::set);
+        }
+        return survivors;
+    }
+
+    private synchronized List<GcEffect> delete(GcEvent.SweepOrdered ordered) {
+        List<GcEffect> effects = step(ordered).effects();
+        if (effects.getLast() instanceof GcEffect.Delete ready) {
+            BitSet deleted = fossils.delete(ready.runs());
+            deletedFrames += deleted.cardinality();
+            deletedBytes += bytes(deleted);
+            index.remove(deleted);
+            leaving.or(deleted);
+            proof.forget();
+            step(new GcEvent.Emptied(ready.runs()));
+        }
+        return effects;
+    }
+
+    private synchronized BitSet leaving() {
+        return (BitSet) leaving.clone();
     }
 
     private void leave(BitSet gone) throws IOException {

@@ -35,6 +35,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Marks and sweeps of a folder, with crashes between any two files. */
 class FolderSweepTest {
@@ -435,5 +437,45 @@ class FolderSweepTest {
         open();
         assertThat(whole(stay)).isTrue();
         assertThat(store.findings()).isNotEmpty();
+    }
+
+    /** A piece that is no root may become one again: its job is forgotten, or its expiry undone. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPieceThatOutlivesASweepKeepsAllBelowIt(boolean markedAgain) throws Exception {
+        List<byte[]> frames = Samples.pieceFrames(1, 10);
+        List<byte[]> other = Samples.pieceFrames(2, 10);
+        ChunkId asked = put(Samples.SESSION, frames);
+        Set<ChunkId> expired = Set.of(asked, put(Samples.SESSION, other));
+        store.release(Samples.SESSION);
+        markTwice(expired);
+        store.missing(Samples.SESSION, List.of(asked));
+        store.release(Samples.SESSION);
+        if (markedAgain) {
+            day += 2;
+            store.mark(order(), expired, EndedJobs.NONE);
+        }
+        assertThat(sweep()).isInstanceOf(GcEffect.Delete.class);
+        assertThat(whole(frames)).isTrue();
+        assertThat(ids(other)).noneMatch(this::holds);
+        markTwice(Set.of());
+        markTwice(expired);
+        sweep();
+        assertThat(ids(frames)).noneMatch(this::holds);
+    }
+
+    @Test
+    void aPartThatLacksChunksHoldsUpNothing() throws Exception {
+        List<byte[]> part = new ArrayList<>(Samples.pieceFrames(1, 30));
+        PieceHeader header = PieceHeader.parse(part.removeLast());
+        part.add(Samples.like(header, header.record(), true).frame());
+        day = header.record().backupTimeMicros() / DAY;
+        put(Samples.SESSION, part);
+        Files.delete(RottenPacks.packOf(folder, part.getFirst()));
+        reopen();
+        List<Tailed> left = store.inventory();
+        markTwice(Set.of());
+        sweep();
+        assertThat(store.inventory()).isEqualTo(left);
     }
 }
