@@ -8,6 +8,7 @@ import io.holdfast.chunk.gc.GcState;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -38,6 +39,17 @@ public interface CollectedStore extends ChunkStore {
 
     /** Frames known to be damaged, and not sent again since. Costs no more than there are damaged ones. */
     long damagedFrames();
+
+    /**
+     * Looks whether the packs are still there, which reading through files that are open does not show.
+     * Frames of a pack that was removed or cut count as damaged from then on; one that was replaced is
+     * read anew. Where that befell a pack that is being written, the store has a {@link #failure}. Asks
+     * the file system once for each pack, and reads none.
+     */
+    void checkPacks() throws IOException;
+
+    /** Why the store takes no more frames until it is opened again; empty while it does. */
+    Optional<String> failure();
 
     /** What the collector knows now. Goes through all that waits for deletion. */
     Collected collected();

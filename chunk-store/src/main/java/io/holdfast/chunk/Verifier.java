@@ -49,7 +49,7 @@ public final class Verifier implements AutoCloseable {
      * @param found damaged or missing frames that it met
      * @param left of them, those that are not whole here now
      * @param pieces PIECE frames with something below them that is not whole here, at most 1,000
-     * @param problem why it ended early; empty when it did not
+     * @param problem why it ended early, or that the store has failed; empty when neither is so
      */
     public record Progress(
             boolean ended,
@@ -122,6 +122,13 @@ public final class Verifier implements AutoCloseable {
         }
     }
 
+    /** What an operator is told of a store with this {@link CollectedStore#failure}. */
+    public static String failed(String why) {
+        return "takes nothing more, as writing has failed ("
+                + why
+                + "). See to its disk, then start its server again";
+    }
+
     /** Ends a run early; its message says why. */
     private static final class Stopped extends IOException {
         private static final long serialVersionUID = 1;
@@ -170,6 +177,7 @@ public final class Verifier implements AutoCloseable {
         private void run() {
             String why = "";
             try {
+                store.checkPacks();
                 if (pieces.isEmpty()) {
                     readLog();
                 }
@@ -178,10 +186,15 @@ public final class Verifier implements AutoCloseable {
             } catch (IOException | RuntimeException e) {
                 why = e.getMessage() == null ? e.toString() : e.getMessage();
             }
+            Optional<String> failed = store.failure().map(Verifier::failed);
             synchronized (this) {
-                problem = why;
+                problem = failed.orElse(why);
                 ended = true;
             }
+        }
+
+        private boolean canHeal() {
+            return heals && store.failure().isEmpty();
         }
 
         private void goOn() throws Stopped {
@@ -231,7 +244,7 @@ public final class Verifier implements AutoCloseable {
                         damaged.add(frame.id());
                     }
                 }
-                if (heals && !damaged.isEmpty()) {
+                if (canHeal() && !damaged.isEmpty()) {
                     heal(damaged);
                 }
                 at = batch.getLast().after();
@@ -269,7 +282,7 @@ public final class Verifier implements AutoCloseable {
                 Walk walk = new Walk(store.frames(session));
                 for (ChunkId piece : all) {
                     goOn();
-                    if (!walk.isWhole(piece) && !(heals && mender.complete(piece).isEmpty())) {
+                    if (!walk.isWhole(piece) && !(canHeal() && mender.complete(piece).isEmpty())) {
                         synchronized (this) {
                             notWhole.add(piece);
                         }

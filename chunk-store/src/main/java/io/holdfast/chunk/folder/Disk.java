@@ -158,6 +158,11 @@ interface Disk {
         @Override
         public void sync() throws IOException {
             file.getFD().sync();
+            requireInPlace();
+        }
+
+        @Override
+        public void requireInPlace() throws IOException {
             if (!Objects.equals(identity(), identity)) {
                 throw new IOException(path + " is not the file any more that is written to");
             }

@@ -19,6 +19,7 @@ import io.holdfast.chunk.gc.GcState;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -242,7 +243,33 @@ public final class FolderChunkStore implements CollectedStore {
         return writer.sync();
     }
 
-    /** Why the store takes no more frames until it is opened again; empty while it does. */
+    @Override
+    public void checkPacks() throws IOException {
+        writer.checkOpenPacks();
+        home.refresh();
+        int end = index.durable();
+        for (int first = 0; first < end; ) {
+            int pack = index.get(first).pack();
+            int next = Math.min(end, index.firstAfter(new LogPosition(pack, Long.MAX_VALUE)));
+            for (int n = index.firstAfter(new LogPosition(pack, bytesLeft(pack))); n < next; n++) {
+                if (!index.gone(n) && !index.get(n).damaged()) {
+                    index.markDamaged(n);
+                    proof.forget();
+                }
+            }
+            first = next;
+        }
+    }
+
+    private long bytesLeft(int pack) throws IOException {
+        try {
+            return home.bytes(pack);
+        } catch (NoSuchFileException e) {
+            return 0;
+        }
+    }
+
+    @Override
     public Optional<String> failure() {
         return writer.failure();
     }

@@ -89,6 +89,11 @@ final class FolderPackHome implements PackHome {
     }
 
     @Override
+    public void refresh() throws IOException {
+        readers.reopenAll();
+    }
+
+    @Override
     public Reader open(int pack) throws IOException {
         return new OpenFile(new RandomAccessFile(packFile(pack).toFile(), "r"));
     }

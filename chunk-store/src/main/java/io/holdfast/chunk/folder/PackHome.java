@@ -54,6 +54,9 @@ interface PackHome extends Closeable {
      */
     void read(int pack, long offset, byte[] target) throws IOException;
 
+    /** Lets go of what {@link #read} keeps open, so that later reads see the packs that are there now. */
+    void refresh() throws IOException;
+
     /** Opens a pack for one thread to look through; the home keeps nothing open after the reader's close. */
     Reader open(int pack) throws IOException;
 
@@ -98,6 +101,9 @@ interface PackHome extends Closeable {
 
         /** Makes all that was written durable, the length included. */
         void sync() throws IOException;
+
+        /** Throws when the pack that is written to was removed from its home, or replaced there. */
+        void requireInPlace() throws IOException;
 
         /** Cuts the pack; the next write goes to the new end. */
         void truncate(long length) throws IOException;

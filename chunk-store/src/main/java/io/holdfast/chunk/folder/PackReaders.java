@@ -95,6 +95,11 @@ final class PackReaders implements Closeable {
     @Override
     public synchronized void close() throws IOException {
         closed = true;
+        reopenAll();
+    }
+
+    /** Opens every pack anew at its next read. */
+    synchronized void reopenAll() throws IOException {
         for (FileChannel channel : open.values()) {
             channel.close();
         }

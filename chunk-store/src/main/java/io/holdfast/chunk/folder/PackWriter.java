@@ -410,6 +410,33 @@ final class PackWriter {
         }
     }
 
+    /** Stops all writing when a pack that is still open was removed, replaced or cut. */
+    void checkOpenPacks() {
+        lock.lock();
+        try {
+            if (closed || failure != null) {
+                return;
+            }
+            for (OpenPack pack : rolled) {
+                requireInPlace(pack);
+            }
+            if (tail != null) {
+                requireInPlace(tail);
+            }
+        } catch (IOException e) {
+            var _ = fail("find the open packs in " + home.name(), e);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void requireInPlace(OpenPack pack) throws IOException {
+        pack.file.requireInPlace();
+        if (home.bytes(pack.sequence) < pack.end) {
+            throw new IOException(pack.name + " was cut while it was written to");
+        }
+    }
+
     /** Why the writer takes no more frames; empty while it does. */
     Optional<String> failure() {
         lock.lock();

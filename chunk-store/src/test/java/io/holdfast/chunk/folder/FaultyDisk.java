@@ -164,6 +164,11 @@ final class FaultyDisk implements Disk {
         }
 
         @Override
+        public void requireInPlace() throws IOException {
+            real.requireInPlace();
+        }
+
+        @Override
         public void truncate(long to) throws IOException {
             synchronized (FaultyDisk.this) {
                 if (dead) {

@@ -208,4 +208,37 @@ class VerifierTest {
             assertThat(slow.verify(runs.get(0), List.of(), false).orElseThrow().ended()).isTrue();
         }
     }
+
+    @Test
+    void sealedPacksThatAreRemovedOrReplacedAfterAReadAreMissedAndPutBack() throws Exception {
+        assertThat(verify(List.of(), false).found()).isZero();
+        Files.delete(packOf(first.get(50)));
+        Path replaced = packOf(second.get(50));
+        byte[] zeros = new byte[(int) Files.size(replaced)];
+        Files.delete(replaced);
+        Files.write(replaced, zeros);
+
+        assertThat(verify(List.of(one, two), false).pieces()).containsExactlyInAnyOrder(one, two);
+        Progress healed = verify(List.of(), true);
+        assertThat(healed.left()).isZero();
+        assertThat(healed.problem()).isEmpty();
+    }
+
+    @Test
+    void aStoreWhoseOpenPackIsRemovedHasFailed() throws Exception {
+        assertThat(verify(List.of(), false).found()).isZero();
+        Files.delete(packOf(second.getLast()));
+
+        Progress all = verify(List.of(), true);
+        assertThat(all.pieces()).containsExactly(two);
+        assertThat(all.problem()).contains("was removed", "start its server again");
+        assertThat(verify(List.of(one), false).problem()).isEqualTo(all.problem());
+    }
+
+    @Test
+    void aStoreWhoseOpenPackIsCutHasFailed() throws Exception {
+        Files.write(packOf(second.getLast()), new byte[0]);
+
+        assertThat(verify(List.of(), false).problem()).contains("was cut");
+    }
 }

@@ -61,12 +61,7 @@ public final class StoreCare implements AutoCloseable {
                         store, mender, () -> expected(log.state(), own, site, store.incarnation()));
         shipping.tells(() ->
                 Stream.concat(
-                                store.failure().stream()
-                                        .map(why ->
-                                                "takes nothing more, as writing has failed ("
-                                                        + why
-                                                        + "). See to its disk, then start its"
-                                                        + " server again"),
+                                store.failure().stream().map(Verifier::failed),
                                 sentences(scrub.report()).stream())
                         .toList());
     }

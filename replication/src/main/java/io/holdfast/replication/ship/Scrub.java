@@ -28,12 +28,13 @@ import org.slf4j.LoggerFactory;
  * Reads a store through, again and again, and puts back from the other site what is damaged or gone, before
  * somebody needs it.
  *
- * <p>A thread of its own does three things:
+ * <p>A thread of its own does four things:
  *
  * <ol>
  *   <li>When the store is opened, and at the end of each round, it makes every piece that the record proves
  *       to be here whole: this finds packs that are gone. Not before a new store has been level once: that
  *       is the shipper's work.
+ *   <li>Once in {@link Options#retry} it looks whether packs were removed under the store.
  *   <li>Frames whose damage somebody has met are put back within {@link Options#look}.
  *   <li>It reads the log from its start to its end once in {@link Options#period}, at no more than the rate
  *       that this takes, or {@link Options#leastBytesPerSecond}. A small store is read more often: one of 1 GB in each
@@ -63,7 +64,8 @@ public final class Scrub implements AutoCloseable {
      * @param period from the start of one reading of the whole store to that of the next, at most
      * @param leastBytesPerSecond read at least so fast, so that a small store is soon known to be sound
      * @param look how often damage that others have met is looked for
-     * @param retry how long after a failure, or after damage that could not be mended, it is tried again
+     * @param retry how long after a failure, or after damage that could not be mended, it is tried again;
+     *     and how often the packs are looked for
      */
     public record Options(
             Duration period, long leastBytesPerSecond, Duration look, Duration retry) {
@@ -112,6 +114,7 @@ public final class Scrub implements AutoCloseable {
 
     // Of the thread alone.
     private long knownDamage;
+    private long packsChecked = System.nanoTime();
     private boolean piecesLookedAt;
     private Instant mendAt = Instant.EPOCH;
 
@@ -168,6 +171,7 @@ public final class Scrub implements AutoCloseable {
 
     private void run() {
         while (rest(options.look())) {
+            checkPacksWhenDue();
             Instant now = clock.instant();
             long damaged = store.damagedFrames();
             boolean setBack =
@@ -193,6 +197,18 @@ public final class Scrub implements AutoCloseable {
                 LOG.warn("The store is read on later: {}", e.toString());
                 rest(options.retry());
             }
+        }
+    }
+
+    private void checkPacksWhenDue() {
+        if (System.nanoTime() - packsChecked < options.retry().toNanos()) {
+            return;
+        }
+        packsChecked = System.nanoTime();
+        try {
+            store.checkPacks();
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("The packs of the store are looked for later: {}", e.toString());
         }
     }
 
@@ -224,6 +240,9 @@ public final class Scrub implements AutoCloseable {
     }
 
     private void mendAll() throws IOException {
+        if (store.failure().isPresent()) {
+            return; // it would take nothing of what is fetched
+        }
         Map<ChunkId, String> left = new LinkedHashMap<>();
         if (store.damagedFrames() > 0) {
             mendKnownDamage(left);

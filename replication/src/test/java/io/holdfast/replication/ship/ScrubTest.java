@@ -211,4 +211,12 @@ class ScrubTest {
         ahead = Duration.ZERO;
         await(() -> scrub.report().through().isBefore(tomorrow));
     }
+
+    @Test
+    void aPackThatIsRemovedUnderTheStoreComesBack() throws IOException {
+        Files.delete(packs().getFirst());
+
+        await(() -> scrub.report().mended() > 0);
+        await(this::isWhole);
+    }
 }
