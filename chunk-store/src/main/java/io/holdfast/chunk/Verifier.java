@@ -70,7 +70,8 @@ public final class Verifier implements AutoCloseable {
      * Verifies {@code store}, which stays the caller's.
      *
      * @param mender puts back what is hurt, where that is asked for
-     * @param expected PIECE frames that should be here, as the record has them now
+     * @param expected PIECE frames that should be here, as the record has them now; where it throws, a
+     *     run over the whole store ends with that problem
      */
     public Verifier(CollectedStore store, Mender mender, Supplier<Set<ChunkId>> expected) {
         this.store = store;

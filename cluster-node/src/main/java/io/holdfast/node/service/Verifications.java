@@ -1,6 +1,8 @@
 package io.holdfast.node.service;
 
+import io.holdfast.agent.storage.CollectorService;
 import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.agent.wire.Wire;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Verifier;
@@ -9,6 +11,7 @@ import io.holdfast.node.api.VerificationView;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
+import io.holdfast.node.stores.StoreCare;
 import io.holdfast.node.stores.StoreCollectors;
 import io.holdfast.node.stores.StoreCollectors.Store;
 import io.holdfast.node.view.Views;
@@ -18,6 +21,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Site;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -100,17 +104,19 @@ final class Verifications {
         try {
             Verifier.Progress now =
                     peers.collector(store.endpoint()).verify(request.run(), ids, request.heal());
-            return new VerificationView.Store(
-                    site,
-                    endpoint,
-                    now.ended(),
-                    now.frames(),
-                    now.bytes(),
-                    now.allBytes(),
-                    now.found(),
-                    now.left(),
-                    pieces(now.pieces()),
-                    now.problem().isEmpty() ? null : now.problem());
+            VerificationView.Store read =
+                    new VerificationView.Store(
+                            site,
+                            endpoint,
+                            now.ended(),
+                            now.frames(),
+                            now.bytes(),
+                            now.allBytes(),
+                            now.found(),
+                            now.left(),
+                            pieces(now.pieces()),
+                            now.problem().isEmpty() ? null : now.problem());
+            return ids.isEmpty() && read.whole() ? lacking(read, countLacking(store)) : read;
         } catch (RemoteException e) {
             return new VerificationView.Store(
                     site,
@@ -124,6 +130,38 @@ final class Verifications {
                     List.of(),
                     String.valueOf(e.getMessage()));
         }
+    }
+
+    /**
+     * How many pieces a store lacks by the leader's record. The store has judged by its own node's, which
+     * is behind after a start.
+     */
+    private int countLacking(Store store) throws RemoteException {
+        List<ChunkId> proven =
+                StoreCare.proven(log.state(), store.endpoint(), store.site()).stream()
+                        .flatMap(Set::stream)
+                        .limit(CollectorService.MAX_IDS)
+                        .toList();
+        BitSet held = Wire.bits(peers.collector(store.endpoint()).status(proven).getHeld());
+        return proven.size() - held.cardinality();
+    }
+
+    /** A store that lacks pieces has not ended: they may be on their way, and it is asked again. */
+    static VerificationView.Store lacking(VerificationView.Store read, int pieces) {
+        if (pieces == 0) {
+            return read;
+        }
+        return new VerificationView.Store(
+                read.site(),
+                read.endpoint(),
+                false,
+                read.chunks(),
+                read.bytes(),
+                read.allBytes(),
+                read.found(),
+                read.left(),
+                read.pieces(),
+                "lacks " + pieces + " of the pieces that the record proves to be there");
     }
 
     private List<VerificationView.Piece> pieces(List<ChunkId> headers) {

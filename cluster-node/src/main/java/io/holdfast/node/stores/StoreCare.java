@@ -101,15 +101,23 @@ public final class StoreCare implements AutoCloseable {
      * The PIECE frames that a store has, if the record is right: of the pieces that both sites were seen to
      * have and that no site has let go since. Empty while there is no record.
      */
-    static Optional<Set<ChunkId>> proven(ClusterState state, Endpoint own, Site site) {
+    public static Optional<Set<ChunkId>> proven(ClusterState state, Endpoint own, Site site) {
         if (!state.isSeeded()) {
             return Optional.empty();
         }
         return Optional.of(pieces(state, own, site, JobRecord::isProtected));
     }
 
-    /** As {@link #proven}, and the pieces that were committed to this very store. */
+    /**
+     * As {@link #proven}, and the pieces that were committed to this very store.
+     *
+     * @throws IllegalStateException while there is no record: an empty store would pass for whole
+     */
     static Set<ChunkId> expected(ClusterState state, Endpoint own, Site site, UUID store) {
+        if (!state.isSeeded()) {
+            throw new IllegalStateException(
+                    "cannot know what it should have: its node has not read the record yet");
+        }
         return pieces(
                 state,
                 own,

@@ -36,4 +36,16 @@ class VerificationsTest {
                 .extracting(VerificationView.Piece::piece)
                 .containsExactly(made.row().orElseThrow().piece());
     }
+
+    @Test
+    void aStoreThatLacksProvenPiecesIsNotWholeAndIsWaitedFor() {
+        VerificationView.Store read =
+                new VerificationView.Store("dr", "host:1", true, 66, 9, 9, 0, 0, List.of(), null);
+
+        assertThat(Verifications.lacking(read, 0).whole()).isTrue();
+        VerificationView.Store behind = Verifications.lacking(read, 2);
+        assertThat(behind.whole()).isFalse();
+        assertThat(behind.ended()).isFalse();
+        assertThat(behind.problem()).contains("lacks 2");
+    }
 }

@@ -1,6 +1,7 @@
 package io.holdfast.node.stores;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.record.TestCluster;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class StoreCareTest {
@@ -64,5 +66,13 @@ class StoreCareTest {
                 .singleElement()
                 .asString()
                 .contains("neither site", id.toString(), "The next backup");
+    }
+
+    @Test
+    void withoutARecordNoStoreIsVerified() {
+        assertThatThrownBy(() ->
+                        StoreCare.expected(
+                                ClusterState.empty(), STORAGE, Site.LOCAL, new UUID(1, 1)))
+                .hasMessageContaining("record");
     }
 }
