@@ -1,13 +1,11 @@
 package io.holdfast.chunk;
 
+import io.holdfast.chunk.gc.Waiting;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
-import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -314,90 +312,92 @@ public final class Verifier implements AutoCloseable {
             }
         }
 
-        /** Finds of each piece whether all below it is whole. Each frame is looked at once for all of them. */
+        /**
+         * Finds of each piece whether all below it is whole. Takes a few bits for each frame of the store, however deep or wide
+         * a client has made its manifest. A frame is read once for all pieces; the nodes of a hurt piece again, as a rule twice.
+         */
         private final class Walk {
             private final ClientView.Frames frames;
-            private final BitSet whole = new BitSet();
+            private final BitSet seen = new BitSet();
             private final BitSet broken = new BitSet();
+            private final Waiting waiting = new Waiting();
 
             Walk(ClientView.Frames frames) {
                 this.frames = frames;
             }
 
-            /** A node, and how far its children were looked at: by number, as there may be many levels. */
-            private static final class Open {
-                final int number;
-                final int[] children;
-                int next;
-                boolean whole;
-
-                Open(int number, int[] children, boolean whole) {
-                    this.number = number;
-                    this.children = children;
-                    this.whole = whole;
-                }
-            }
-
             boolean isWhole(ChunkId piece) throws IOException {
-                Deque<Open> open = new ArrayDeque<>();
-                Open root = open(-1, List.of(piece));
-                open.push(root);
-                while (true) {
-                    Open top = open.element();
-                    if (top.next < top.children.length) {
-                        top.whole &= look(top.children[top.next++], open);
-                    } else if (top == root) {
-                        return root.whole;
-                    } else {
-                        open.pop();
-                        (top.whole ? whole : broken).set(top.number);
-                        open.element().whole &= top.whole;
+                boolean whole = reach(List.of(piece));
+                BitSet nodes = new BitSet();
+                while (!waiting.isEmpty()) {
+                    int number = waiting.next();
+                    boolean data = frames.kind(number) == FrameKind.DATA;
+                    if (data && pieces.isEmpty()) {
+                        continue; // the log was read through
+                    }
+                    Optional<List<ChunkId>> children = children(number, !pieces.isEmpty());
+                    if (children.isEmpty() || !reach(children.get())) {
+                        broken.set(number);
+                        whole = false;
+                    } else if (!data) {
+                        nodes.set(number);
                     }
                 }
+                if (!whole) {
+                    breakAncestors(nodes);
+                }
+                return whole;
             }
 
-            /** What a node names and the store lacks is hurt. */
-            private Open open(int number, List<ChunkId> ids) throws Stopped {
-                int[] children = new int[ids.size()];
-                int here = 0;
+            /** Lets frames wait that were not seen before. @return false when one is missing, or known to be broken */
+            private boolean reach(List<ChunkId> ids) throws Stopped {
+                boolean whole = true;
                 for (ChunkId id : ids) {
-                    int child = frames.number(id);
-                    if (child < 0) {
+                    int number = frames.number(id);
+                    if (number < 0) {
                         hurt(id);
-                    } else {
-                        children[here++] = child;
+                    } else if (!seen.get(number)) {
+                        seen.set(number);
+                        waiting.add(number);
                     }
+                    whole &= number >= 0 && !broken.get(number);
                 }
-                return new Open(number, Arrays.copyOf(children, here), here == ids.size());
+                return whole;
             }
 
-            /** False when it is known to be hurt; a node that was not seen before is opened. */
-            private boolean look(int number, Deque<Open> open) throws IOException {
-                if (whole.get(number) || broken.get(number)) {
-                    return whole.get(number);
+            /** Marks those of these nodes that lead to something broken: another piece may share them. */
+            private void breakAncestors(BitSet nodes) throws IOException {
+                for (boolean more = true; more; ) {
+                    more = false;
+                    // Children lie before their parents, unless they were put back or moved.
+                    for (int n = nodes.nextSetBit(0); n >= 0; n = nodes.nextSetBit(n + 1)) {
+                        if (children(n, false).map(this::anyBroken).orElse(true)) {
+                            broken.set(n);
+                            nodes.clear(n);
+                            more = true;
+                        }
+                    }
                 }
+            }
+
+            private boolean anyBroken(List<ChunkId> ids) {
+                return ids.stream().mapToInt(frames::number).anyMatch(n -> n < 0 || broken.get(n));
+            }
+
+            /** Reads a frame. @return empty when it is hurt */
+            private Optional<List<ChunkId>> children(int number, boolean counts)
+                    throws IOException {
                 goOn();
-                boolean data = frames.kind(number) == FrameKind.DATA;
-                if (data && pieces.isEmpty()) {
-                    whole.set(number); // the log was read through
-                    return true;
-                }
                 ChunkId id = frames.id(number);
                 try {
                     byte[] frame = frames.read(id);
-                    if (!pieces.isEmpty()) {
+                    if (counts) {
                         read(frame.length);
                     }
-                    if (data) {
-                        whole.set(number);
-                    } else {
-                        open.push(open(number, Frame.parse(frame, 0, frame.length).children()));
-                    }
-                    return true;
+                    return Optional.of(Frame.parse(frame, 0, frame.length).children());
                 } catch (StoreException.Corrupt | StoreException.Missing e) {
-                    broken.set(number);
                     hurt(id);
-                    return false;
+                    return Optional.empty();
                 }
             }
         }

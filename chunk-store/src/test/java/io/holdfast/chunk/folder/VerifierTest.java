@@ -6,6 +6,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.Samples;
+import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.Verifier;
 import io.holdfast.chunk.Verifier.Progress;
 import io.holdfast.chunk.memory.MemoryChunkStore;
@@ -240,5 +241,31 @@ class VerifierTest {
         Files.write(packOf(second.getLast()), new byte[0]);
 
         assertThat(verify(List.of(), false).problem()).contains("was cut");
+    }
+
+    @Test
+    void damageAtTheBottomOfADeepManifestHurtsEveryPieceAboveIt() throws Exception {
+        List<ChunkId> pieces = new ArrayList<>();
+        byte[] bottom;
+        try (Sealer sealer = Samples.sealer()) {
+            bottom = Samples.dataFrame(sealer, 77, 500);
+            here.append(SESSION, bottom, 0, bottom.length);
+            ChunkId below = Frame.id(bottom);
+            for (int level = 1; level <= 300; level++) {
+                Sealer.Sealed node = sealer.node(new byte[1], List.of(below));
+                here.append(SESSION, node.frame(), 0, node.frame().length);
+                below = Frame.id(node.frame());
+                if (level % 100 == 0) {
+                    byte[] piece = Samples.piece(node.reference()).frame();
+                    assertThat(here.commitPiece(SESSION, piece)).isEmpty();
+                    pieces.add(Frame.id(piece));
+                }
+            }
+        }
+        List<ChunkId> asked = new ArrayList<>(pieces);
+        asked.add(one);
+        assertThat(verify(asked, false).pieces()).isEmpty();
+        flipByteOf(bottom);
+        assertThat(verify(asked, false).pieces()).containsExactlyInAnyOrderElementsOf(pieces);
     }
 }
