@@ -103,7 +103,7 @@ final class VerifyCommand extends ApiCommand {
             parts.add(
                     store.site()
                             + " "
-                            + (store.problem() != null ? "does not answer" : read)
+                            + (store.problem() != null ? "is waited for" : read)
                             + (store.found() > 0 ? ", " + store.found() + " damaged" : ""));
         }
         return "verify  " + String.join("  ", parts);
@@ -150,7 +150,9 @@ final class VerifyCommand extends ApiCommand {
         }
         long left = view.stores().stream().mapToLong(VerificationView.Store::left).sum();
         boolean all = view.stores().stream().allMatch(VerificationView.Store::whole);
-        if (left > 0 && heal) {
+        if (left > 0 && view.stores().stream().anyMatch(s -> s.left() > 0 && s.problem() != null)) {
+            text.append("First see to what the last column says, then: holdfast verify --heal\n");
+        } else if (left > 0 && heal) {
             text.append(
                     "What is whole at neither site is stored again by the next backup, where its"
                             + " source still has it: holdfast backup CLIENT\n");
