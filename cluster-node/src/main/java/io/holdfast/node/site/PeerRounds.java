@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 /** Asks the other nodes round after round, and tells the site machine their answers and the time. One thread. */
 final class PeerRounds implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerRounds.class);
-    private static final long CALM_MILLIS = 2_500;
+    private static final long CALM_MILLIS = 3_000;
     private static final Set<String> SETTLED = Set.of("ACTIVE", "STANDBY");
 
     private final AtomicLong ticked = new AtomicLong(System.nanoTime());
@@ -90,7 +90,7 @@ final class PeerRounds implements Runnable {
         // Several rounds must fit into the silence after which replication counts as lost.
         long millis =
                 Math.clamp(
-                        controller.state().config().degradeMillis() / 4,
+                        controller.state().config().degradeMillis() * 3 / 10,
                         SiteController.ROUND.toMillis(),
                         CALM_MILLIS);
         controller.tempo().rest(SiteController.ROUND, Duration.ofMillis(millis));

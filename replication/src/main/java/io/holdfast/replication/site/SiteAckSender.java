@@ -28,11 +28,12 @@ import org.slf4j.LoggerFactory;
  * <p>It keeps the promise: once {@link #gate} has returned, nothing of a lower epoch is acknowledged.
  */
 public final class SiteAckSender implements RaftEvents, AutoCloseable {
-    /** How often the last index is told again. */
+    /** How often the last index is told again; half as often once the log has stood still for half a minute. */
     public static final Duration REPEAT = Duration.ofSeconds(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(SiteAckSender.class);
     private static final long RETRY_MILLIS = 200;
+    private static final Duration STILL = Duration.ofSeconds(30);
 
     private final String nodeId;
     private final UUID incarnation;
@@ -44,6 +45,7 @@ public final class SiteAckSender implements RaftEvents, AutoCloseable {
     private final Thread thread;
     private Epoch promise;
     private boolean closed;
+    private long appliedNanos = System.nanoTime();
 
     private static final class Progress {
         Epoch epoch = ClusterState.NO_EPOCH;
@@ -83,6 +85,7 @@ public final class SiteAckSender implements RaftEvents, AutoCloseable {
             Progress progress = lineages.computeIfAbsent(lineage, l -> new Progress());
             progress.epoch = state.epoch();
             progress.index = index;
+            appliedNanos = System.nanoTime();
             progress.fresh = true;
             news.signal();
         } finally {
@@ -141,7 +144,8 @@ public final class SiteAckSender implements RaftEvents, AutoCloseable {
                         lineages.values().forEach(p -> p.fresh = true);
                     }
                 }
-                pause = REPEAT.toMillis();
+                boolean still = System.nanoTime() - appliedNanos > STILL.toNanos();
+                pause = REPEAT.toMillis() * (still ? 2 : 1);
                 for (Map.Entry<UUID, Progress> lineage : lineages.entrySet()) {
                     if (!closed && lineage.getValue().fresh && !send(lineage)) {
                         pause = RETRY_MILLIS;
