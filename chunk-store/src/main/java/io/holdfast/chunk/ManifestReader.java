@@ -375,6 +375,11 @@ public final class ManifestReader {
                         || !node.body().hasDirectory() && !node.body().hasDirectoryIndex()) {
                     throw corrupt(part, "part of a directory is " + node.body().getBodyCase());
                 }
+                if (node.body().hasDirectory()
+                        && node.body().getDirectory().getEntriesCount() == 0) {
+                    // Names must ascend, so only an empty part could be listed again and again.
+                    throw corrupt(part, "part of a directory has no entries");
+                }
                 enter(node);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

@@ -10,6 +10,8 @@ import io.holdfast.chunk.proto.v2.Content;
 import io.holdfast.chunk.proto.v2.Directory;
 import io.holdfast.chunk.proto.v2.Entry;
 import io.holdfast.chunk.proto.v2.Node;
+import io.holdfast.chunk.proto.v2.NodeIndex;
+import io.holdfast.chunk.proto.v2.Part;
 import io.holdfast.chunk.proto.v2.Xattr;
 import io.holdfast.standard.FormatException;
 import java.io.ByteArrayOutputStream;
@@ -510,5 +512,22 @@ class ManifestTest {
                 .rootCause()
                 .isInstanceOf(StoreException.Corrupt.class)
                 .hasMessageContaining(expected);
+    }
+
+    /** Six such levels would be walked for ever, without one entry. */
+    @Test
+    void anEmptyPartOfADirectoryIsRefused() throws Exception {
+        Reference empty = new ManifestWriter(nodes).directory(List.of());
+        Part part = Part.newBuilder().setCount(1).build();
+        Node index =
+                Node.newBuilder()
+                        .setVersion(2)
+                        .setKeys(ByteString.copyFrom(empty.key()))
+                        .setDirectoryIndex(
+                                NodeIndex.newBuilder().addAllParts(Collections.nCopies(1000, part)))
+                        .build();
+        Reference id = nodes.put(index.toByteArray(), List.of(empty.id()));
+        assertThatThrownBy(() -> read(id)).hasRootCauseInstanceOf(StoreException.Corrupt.class);
+        assertThat(nodes.opened).isEqualTo(2);
     }
 }

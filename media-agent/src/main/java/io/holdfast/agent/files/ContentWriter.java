@@ -139,8 +139,10 @@ final class ContentWriter implements AutoCloseable {
                             done[0]++;
                             chunk(withContent.get(place[0]), place[1], chunk, frame);
                         });
-                fileAt = f;
-                chunkAt = c;
+                // The rest of a file that has failed is not read: it would count against no limit.
+                boolean failed = c > 0 && open == null;
+                fileAt = failed ? f + 1 : f;
+                chunkAt = failed ? 0 : c;
             } catch (IOException e) {
                 monitor.checkCancelled();
                 String damage = PieceReader.damage(e);
@@ -187,6 +189,10 @@ final class ContentWriter implements AutoCloseable {
             plain = opener.data(id, frame);
         } catch (StoreException.Corrupt e) {
             damaged(file, String.valueOf(e.getMessage()));
+            return;
+        }
+        if (plain.length == 0 && file.entry().content().size() > 1) {
+            damaged(file, "one of its chunks is empty");
             return;
         }
         try {

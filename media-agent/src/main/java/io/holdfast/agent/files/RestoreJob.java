@@ -136,7 +136,8 @@ public final class RestoreJob {
     public Result run() throws IOException {
         monitor.session(storage);
         monitor.phase("restore");
-        try (PieceReader piece = PieceReader.open(storage, key, spec.pieceHeader())) {
+        try (PieceReader piece =
+                PieceReader.open(storage, key, spec.pieceHeader(), monitor::checkCancelled)) {
             UUID found = piece.header().record().piece();
             if (!found.equals(spec.piece())) {
                 throw new JobFailed(

@@ -75,7 +75,9 @@ public final class RestorePreview {
         monitor.session(storage);
         monitor.phase("compare");
         int target = openTarget();
-        try (PieceReader piece = PieceReader.open(storage, key, spec.pieceHeader());
+        try (PieceReader piece =
+                        PieceReader.open(
+                                storage, key, spec.pieceHeader(), monitor::checkCancelled);
                 OpenFolders there = new OpenFolders(target)) {
             if (target >= 0) {
                 var _ = RestoreJob.checkEmpty(target, spec);

@@ -60,7 +60,11 @@ public final class RestoredCheck {
         byte[] path = PathBytes.of(target);
         int fd = Posix.openat(Posix.AT_FDCWD, path, Posix.O_DIRECTORY, 0);
         try (PieceReader piece =
-                        PieceReader.open(storage, header -> header.open(keys), pieceHeader);
+                        PieceReader.open(
+                                storage,
+                                header -> header.open(keys),
+                                pieceHeader,
+                                monitor::checkCancelled);
                 Sealer sealer = new Sealer(keys);
                 OpenFolders folders = new OpenFolders(fd)) {
             Chunker chunker = new Chunker(piece.header().chunking(), InputStream.nullInputStream());

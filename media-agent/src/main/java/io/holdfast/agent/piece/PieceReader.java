@@ -33,12 +33,15 @@ public final class PieceReader implements AutoCloseable {
     private final JobStorage storage;
     private final Opener opener = new Opener();
     private final Reference root;
+    private final Runnable checkCancelled;
     private final PieceHeader header;
     private final ManifestReader manifest;
     private final Map<ChunkId, Opener.Opened> ahead = new HashMap<>();
     private int aheadBytes;
 
-    private PieceReader(JobStorage storage, PieceHeader header, Reference root) {
+    private PieceReader(
+            JobStorage storage, PieceHeader header, Reference root, Runnable checkCancelled) {
+        this.checkCancelled = checkCancelled;
         this.storage = storage;
         this.root = root;
         this.header = header;
@@ -53,6 +56,17 @@ public final class PieceReader implements AutoCloseable {
      * @throws JobFailed when {@code key} does not open the piece
      */
     public static PieceReader open(JobStorage storage, PieceKey key, ChunkId id)
+            throws IOException {
+        return open(storage, key, id, () -> {});
+    }
+
+    /**
+     * Opens a piece for a job that can be cancelled.
+     *
+     * @param checkCancelled runs before each node of the manifest is read, and throws to end the reading
+     */
+    public static PieceReader open(
+            JobStorage storage, PieceKey key, ChunkId id, Runnable checkCancelled)
             throws IOException {
         byte[] frame = one(storage, id);
         if (!Frame.id(frame).equals(id)) {
@@ -71,7 +85,7 @@ public final class PieceReader implements AutoCloseable {
                             + " another");
         }
         try {
-            return new PieceReader(storage, header, key.open(header));
+            return new PieceReader(storage, header, key.open(header), checkCancelled);
         } catch (WrongKey e) {
             throw new JobFailed("This agent cannot open " + e.getMessage());
         }
@@ -176,6 +190,7 @@ public final class PieceReader implements AutoCloseable {
     }
 
     private synchronized Opener.Opened node(Reference id) throws IOException {
+        checkCancelled.run();
         Opener.Opened fetched = ahead.remove(id.id());
         if (fetched != null) {
             aheadBytes -= fetched.plain().length;

@@ -41,6 +41,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -663,5 +664,34 @@ class RestoreJobTest {
                         jobs.storage,
                         new JobMonitor((level, path, text) -> {}))
                 .run();
+    }
+
+    /** A few index nodes can list two billion chunks, and those that write nothing count against no limit. */
+    @Test
+    void chunksThatWriteNothingEndTheirFile() throws Exception {
+        try (Sealer sealer = new Sealer(jobs.keys)) {
+            ManifestWriter manifest =
+                    new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
+            Sealer.Sealed empty = sealer.data(new byte[0], 0, 0);
+            jobs.storage.put(empty.frame());
+            Reference noData = manifest.directory(List.of());
+            for (Reference chunk : List.of(empty.reference(), noData)) {
+                ManifestEntry file = part("f", 1, List.of(), Collections.nCopies(30_000, chunk), 0);
+                ChunkId piece = commit(sealer, manifest.directory(List.of(file)));
+                AtomicInteger reads = new AtomicInteger();
+                jobs.storage.beforeRead = reads::incrementAndGet;
+                assertThat(jobs.restore(piece, target, true).errors()).isEqualTo(1);
+                assertThat(reads).hasValueLessThan(15);
+            }
+        }
+    }
+
+    @Test
+    void theSearchForAPathCanBeCancelled() throws Exception {
+        Files.createDirectories(source.resolve("a/b"));
+        ChunkId piece = jobs.backup(source, false, BackupJob.Hook.NONE).pieceHeader();
+        jobs.storage.beforeRead = jobs.monitor::cancel;
+        assertThatThrownBy(() -> jobs.restore(piece, target, "a/b/none", List.of()))
+                .isInstanceOf(CancellationException.class);
     }
 }
