@@ -162,6 +162,7 @@ public final class FileScanner {
      * @param changed when any attribute was last changed
      * @param special {@code st_rdev} of a device
      * @param blocks of 512 bytes that it takes on the disk
+     * @param mountRoot whether something is mounted here, even from the same file system; false before Linux 5.8
      */
     public record Stat(
             int mode,
@@ -174,7 +175,8 @@ public final class FileScanner {
             long device,
             long special,
             int links,
-            long blocks) {
+            long blocks,
+            boolean mountRoot) {
         /** What it is. @throws IOException for a type that Linux does not have */
         public ManifestEntry.Type type() throws IOException {
             return switch (mode & Posix.S_IFMT) {

@@ -30,7 +30,7 @@ final class Mounts {
      * Takes note of a folder.
      *
      * @param path below the source; empty for itself
-     * @param mounted whether it is on another disk than the folder that it is in
+     * @param mounted whether it is a mount point, or on another disk than the folder that it is in
      * @param empty whether there is nothing in it
      * @return whether it had a disk with something on it at the last backup, and has none now
      */

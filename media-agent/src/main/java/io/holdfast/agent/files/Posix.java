@@ -77,6 +77,7 @@ final class Posix {
     private static final int AT_EMPTY_PATH = 0x1000;
     private static final int RENAME_NOREPLACE = 1;
     private static final int STATX_BASIC_STATS = 0x7ff;
+    private static final int STATX_ATTR_MOUNT_ROOT = 0x2000;
     private static final int STATX_BYTES = 256;
     private static final int SEEK_SET = 0;
     private static final int SEEK_DATA = 3;
@@ -343,7 +344,8 @@ final class Posix {
                     device(found.get(JAVA_INT, 136), found.get(JAVA_INT, 140)),
                     device(found.get(JAVA_INT, 128), found.get(JAVA_INT, 132)),
                     found.get(JAVA_INT, 16),
-                    found.get(JAVA_LONG, 48));
+                    found.get(JAVA_LONG, 48),
+                    (found.get(JAVA_LONG, 8) & STATX_ATTR_MOUNT_ROOT) != 0);
         }
     }
 

@@ -308,7 +308,10 @@ final class TreeReader implements PieceWriter.Source {
             }
             SourceFolder above = folder.parent;
             boolean mounted =
-                    above == null ? sourceIsMounted : above.stat.device() != folder.stat.device();
+                    folder.stat.mountRoot()
+                            || (above == null
+                                    ? sourceIsMounted
+                                    : above.stat.device() != folder.stat.device());
             if (sources.wants(path) && mounts.look(path, mounted, found.isEmpty())) {
                 monitor.warning(
                         path,

@@ -1,7 +1,9 @@
 package io.holdfast.agent.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,5 +66,34 @@ class MountsTest {
         assertThat(result.unmounted()).containsExactly(disk.toString());
         assertThat(result.warnings()).isEqualTo(1);
         assertThat(jobs.log).anyMatch(line -> line.contains("a disk was mounted here"));
+    }
+
+    /** It has the device number of the folder that it is in. */
+    @Test
+    void aBindMountOfTheSameFileSystemIsMissed(@TempDir Path temp) throws Exception {
+        Path source = temp.resolve("source");
+        Path bound = Files.createDirectories(source.resolve("bound"));
+        Path data = Files.createDirectories(temp.resolve("data"));
+        Files.writeString(data.resolve("file"), "x");
+        Jobs jobs = new Jobs(Files.createDirectories(temp.resolve("cache")));
+        assumeTrue(succeeds("mount", "--bind", data.toString(), bound.toString()), "may mount");
+        try {
+            assertThat(jobs.backup(bound, true, BackupJob.Hook.NONE).mounted())
+                    .as("the source itself")
+                    .containsExactly(bound.toString());
+            jobs.mounted = jobs.backup(source, true, BackupJob.Hook.NONE).mounted();
+        } finally {
+            assertThat(succeeds("umount", "--lazy", bound.toString())).isTrue();
+        }
+        assertThat(jobs.backup(source, true, BackupJob.Hook.NONE).unmounted())
+                .containsExactly(bound.toString());
+    }
+
+    private static boolean succeeds(String... command) throws InterruptedException {
+        try {
+            return new ProcessBuilder(command).start().waitFor() == 0;
+        } catch (IOException e) {
+            return false;
+        }
     }
 }
