@@ -14,6 +14,8 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The method for files and folders. Makes an order into a {@link BackupJob}, a {@link RestoreJob} or a {@link
@@ -158,10 +160,24 @@ public final class FilesMethod implements Method {
                         overwrite(what),
                         output.has(NUMERIC_OWNERS),
                         workers);
-        return (storage, monitor) ->
-                what.getDryRun()
-                        ? outcome(new RestorePreview(spec, restore.key(), storage, monitor).run())
-                        : outcome(new RestoreJob(spec, restore.key(), storage, monitor).run());
+        return (storage, monitor) -> {
+            if (what.getDryRun()) {
+                RestorePreview.Result seen =
+                        new RestorePreview(spec, restore.key(), storage, monitor).run();
+                return withCautions(outcome(seen), what, seen.privileged());
+            }
+            RestoreJob.Result done = new RestoreJob(spec, restore.key(), storage, monitor).run();
+            return withCautions(outcome(done), what, done.privileged());
+        };
+    }
+
+    /** Adds what the operator should know to the message. It is no warning: the restore is as it was ordered. */
+    private static Outcome.Builder withCautions(
+            Outcome.Builder outcome, RestoreOrder order, Privileged privileged) {
+        return outcome.setMessage(
+                Stream.of(outcome.getMessage(), order.hasGrant() ? privileged.caution() : "")
+                        .filter(sentence -> !sentence.isEmpty())
+                        .collect(Collectors.joining(". ")));
     }
 
     private static Overwrite overwrite(RestoreOrder what) {

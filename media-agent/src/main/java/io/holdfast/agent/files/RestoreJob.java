@@ -105,7 +105,13 @@ public final class RestoreJob {
      * @param errors files that are not restored, or not whole: each has its log line
      */
     public record Result(
-            long files, long bytes, long kept, int errors, int warnings, long firstByteMillis) {}
+            long files,
+            long bytes,
+            long kept,
+            int errors,
+            int warnings,
+            long firstByteMillis,
+            Privileged privileged) {}
 
     /** A job that has not begun; its time to the first byte counts from here. */
     public RestoreJob(Spec spec, PieceKey key, JobStorage storage, JobMonitor monitor) {
@@ -136,6 +142,7 @@ public final class RestoreJob {
     public Result run() throws IOException {
         monitor.session(storage);
         monitor.phase("restore");
+        Privileged privileged;
         try (PieceReader piece =
                 PieceReader.open(storage, key, spec.pieceHeader(), monitor::checkCancelled)) {
             UUID found = piece.header().record().piece();
@@ -153,7 +160,9 @@ public final class RestoreJob {
             int fd = openTarget();
             try {
                 boolean empty = checkEmpty(fd, spec);
-                new TreeWriter(state, storage, piece, fd, empty, start.include()).run(start.top());
+                privileged =
+                        new TreeWriter(state, storage, piece, fd, empty, start.include())
+                                .run(start.top());
                 Posix.syncfs(fd, spec.target());
             } finally {
                 Posix.close(fd);
@@ -165,7 +174,8 @@ public final class RestoreJob {
                 monitor.unchanged(),
                 monitor.errors(),
                 monitor.warnings(),
-                state.firstByteMillis());
+                state.firstByteMillis(),
+                privileged);
     }
 
     private int openTarget() throws IOException {

@@ -24,6 +24,7 @@ public final class RestorePreview {
     private final JobMonitor monitor;
     private final Owners owners;
     private final FirstNames firstNames = new FirstNames();
+    private Privileged privileged = Privileged.NONE;
     private long created;
     private long replaced;
     private long kept;
@@ -38,7 +39,8 @@ public final class RestorePreview {
      * @param bytes of the first two, as the backup has them, without holes
      * @param errors paths that could not be looked at, or are not in the piece
      */
-    public record Result(long created, long replaced, long kept, long bytes, int errors) {
+    public record Result(
+            long created, long replaced, long kept, long bytes, int errors, Privileged privileged) {
         /** For people. */
         public String text() {
             return String.format(
@@ -99,7 +101,7 @@ public final class RestorePreview {
                 Posix.close(target);
             }
         }
-        return new Result(created, replaced, kept, bytes, monitor.errors());
+        return new Result(created, replaced, kept, bytes, monitor.errors(), privileged);
     }
 
     /** -1 when it is not there. */
@@ -203,6 +205,9 @@ public final class RestorePreview {
             monitor.info(at.bytes(), "would be replaced");
         }
         monitor.countFile();
-        bytes += isLink ? 0 : entry.dataBytes();
+        if (!isLink) {
+            bytes += entry.dataBytes();
+            privileged = privileged.with(entry);
+        }
     }
 }

@@ -43,6 +43,7 @@ final class TreeWriter {
     private final boolean keepsFolders;
 
     private final List<Made> complete = new ArrayList<>();
+    private Privileged privileged = Privileged.NONE;
     private long waiting;
     private long completeKilobytes;
 
@@ -104,8 +105,12 @@ final class TreeWriter {
         this.folders = new TargetFolders(target, state::temporaryName);
     }
 
-    /** Restores what is wanted of {@code top}, which stands for the target. */
-    void run(ManifestEntry top) throws IOException {
+    /**
+     * Restores what is wanted of {@code top}, which stands for the target.
+     *
+     * @return what of it gives rights
+     */
+    Privileged run(ManifestEntry top) throws IOException {
         queue.startWorkers();
         try (folders) {
             try {
@@ -125,6 +130,7 @@ final class TreeWriter {
             settle();
             flags.setLast(folders, true);
         }
+        return privileged;
     }
 
     /**
@@ -301,6 +307,7 @@ final class TreeWriter {
         if (links.takes(at, entry)) {
             return;
         }
+        privileged = privileged.with(entry);
         if (entry.type() == ManifestEntry.Type.FILE) {
             queue.gather(new FileTask(at, entry));
         } else {
@@ -329,11 +336,11 @@ final class TreeWriter {
             monitor.countFile();
         } catch (Posix.Failure e) {
             state.failed(entry);
-            boolean privileged =
+            boolean needsRoot =
                     e.errno() == Posix.EPERM
                             && (entry.type() == ManifestEntry.Type.CHARACTER_DEVICE
                                     || entry.type() == ManifestEntry.Type.BLOCK_DEVICE);
-            if (privileged) {
+            if (needsRoot) {
                 monitor.warning(path, "device not restored, it needs root: " + e.getMessage());
             } else {
                 monitor.error(path, "not restored: " + e.getMessage());

@@ -1,0 +1,85 @@
+package io.holdfast.agent.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.proto.v1.Grant;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.RestoreOrder;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.standard.Identifier;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a complete restore, and its dry run, tell the operator. */
+class RestoreOutcomeTest {
+    @TempDir Path dir;
+    private Jobs jobs;
+    private Path source;
+
+    @BeforeEach
+    void start() throws Exception {
+        dir = dir.toRealPath();
+        jobs = new Jobs(Files.createDirectory(dir.resolve("cache")));
+        source = Files.createDirectory(dir.resolve("source"));
+        Files.writeString(source.resolve("plain"), "x");
+    }
+
+    private String message(Path target, RestoreOrder.Builder order) throws Exception {
+        ChunkId piece = jobs.backup(source, false, BackupJob.Hook.NONE).pieceHeader();
+        Method.Restore restore =
+                new Method.Restore(
+                        Identifier.parse("127.0.0.1:1?WRITE?" + target),
+                        UUID.randomUUID(),
+                        jobs.piece,
+                        piece,
+                        header -> header.open(jobs.keys),
+                        order.build());
+        Outcome.Builder outcome =
+                new FilesMethod("test", jobs.cache, 1, Jobs.AHEAD)
+                        .target(restore)
+                        .run(jobs.storage, new JobMonitor((level, path, text) -> {}));
+        assertThat(outcome.getState()).isEqualTo(Outcome.State.COMPLETED);
+        return outcome.getMessage();
+    }
+
+    @Test
+    void whatGivesPrivilegesIsCountedInAnotherClientsPiece() throws Exception {
+        assumeTrue(Posix.isRoot());
+        RestoreOrder.Builder granted =
+                RestoreOrder.newBuilder().setGrant(Grant.getDefaultInstance());
+        assertThat(message(dir.resolve("harmless"), granted)).isEmpty();
+        Files.setAttribute(Files.createFile(source.resolve("uid")), "unix:mode", 04755);
+        Files.createLink(source.resolve("uid-again"), source.resolve("uid"));
+        Files.setAttribute(Files.createFile(source.resolve("gid")), "unix:mode", 02755);
+        Files.setAttribute(Files.createDirectory(source.resolve("team")), "unix:mode", 02775);
+        byte[] ping = PathBytes.of(Files.createFile(source.resolve("ping")));
+        int fd = Posix.openat(Posix.AT_FDCWD, ping, Posix.O_WRONLY, 0);
+        try {
+            byte[] netRaw = HexFormat.of().parseHex("0100000200200000" + "00".repeat(12));
+            Posix.fsetxattr(fd, "security.capability", netRaw, ping);
+            Posix.mknodat(
+                    Posix.AT_FDCWD,
+                    PathBytes.of(source.resolve("null")),
+                    Posix.S_IFCHR | 0666,
+                    0x103);
+        } catch (Posix.Failure e) {
+            assumeTrue(false, e.getMessage());
+        } finally {
+            Posix.close(fd);
+        }
+        for (boolean dry : new boolean[] {true, false}) {
+            assertThat(message(dir.resolve("other"), granted.setDryRun(dry)))
+                    .contains("3 files with set-uid, set-gid or capabilities, and 1 device");
+        }
+        assertThat(Files.getAttribute(dir.resolve("other/uid"), "unix:mode")).isEqualTo(0104755);
+        assertThat(message(dir.resolve("own"), RestoreOrder.newBuilder())).isEmpty();
+    }
+}
