@@ -164,18 +164,21 @@ public final class FilesMethod implements Method {
             if (what.getDryRun()) {
                 RestorePreview.Result seen =
                         new RestorePreview(spec, restore.key(), storage, monitor).run();
-                return withCautions(outcome(seen), what, seen.privileged());
+                return withCautions(outcome(seen), what, seen.privileged(), seen.detour());
             }
             RestoreJob.Result done = new RestoreJob(spec, restore.key(), storage, monitor).run();
-            return withCautions(outcome(done), what, done.privileged());
+            return withCautions(outcome(done), what, done.privileged(), done.detour());
         };
     }
 
     /** Adds what the operator should know to the message. It is no warning: the restore is as it was ordered. */
     private static Outcome.Builder withCautions(
-            Outcome.Builder outcome, RestoreOrder order, Privileged privileged) {
+            Outcome.Builder outcome, RestoreOrder order, Privileged privileged, String detour) {
         return outcome.setMessage(
-                Stream.of(outcome.getMessage(), order.hasGrant() ? privileged.caution() : "")
+                Stream.of(
+                                outcome.getMessage(),
+                                order.hasGrant() ? privileged.caution() : "",
+                                detour)
                         .filter(sentence -> !sentence.isEmpty())
                         .collect(Collectors.joining(". ")));
     }

@@ -55,6 +55,7 @@ public final class RestoreJob {
     private final PieceKey key;
     private final JobStorage storage;
     private final JobMonitor monitor;
+    private final TargetRoute route = new TargetRoute();
     private final RestoreState state;
 
     /**
@@ -103,6 +104,7 @@ public final class RestoreJob {
      *
      * @param kept files that were there, and stay as they are
      * @param errors files that are not restored, or not whole: each has its log line
+     * @param detour a sentence that says where symlinks have led the target; empty without any
      */
     public record Result(
             long files,
@@ -111,7 +113,8 @@ public final class RestoreJob {
             int errors,
             int warnings,
             long firstByteMillis,
-            Privileged privileged) {}
+            Privileged privileged,
+            String detour) {}
 
     /** A job that has not begun; its time to the first byte counts from here. */
     public RestoreJob(Spec spec, PieceKey key, JobStorage storage, JobMonitor monitor) {
@@ -159,6 +162,10 @@ public final class RestoreJob {
             Start start = Start.of(piece, spec);
             int fd = openTarget();
             try {
+                if (!route.detour().isEmpty()) {
+                    // A restore that breaks off has no result to say it in.
+                    monitor.info(spec.target(), route.detour());
+                }
                 boolean empty = checkEmpty(fd, spec);
                 privileged =
                         new TreeWriter(state, storage, piece, fd, empty, start.include())
@@ -175,12 +182,13 @@ public final class RestoreJob {
                 monitor.errors(),
                 monitor.warnings(),
                 state.firstByteMillis(),
-                privileged);
+                privileged,
+                route.detour());
     }
 
     private int openTarget() throws IOException {
         try {
-            return TargetFolders.openTarget(spec.target(), true);
+            return TargetFolders.openTarget(spec.target(), true, route);
         } catch (Posix.Failure e) {
             throw unusable(spec, e);
         }

@@ -22,6 +22,7 @@ public final class RestorePreview {
     private final PieceKey key;
     private final JobStorage storage;
     private final JobMonitor monitor;
+    private final TargetRoute route = new TargetRoute();
     private final Owners owners;
     private final FirstNames firstNames = new FirstNames();
     private Privileged privileged = Privileged.NONE;
@@ -38,9 +39,16 @@ public final class RestorePreview {
      * @param kept files that would stay as they are
      * @param bytes of the first two, as the backup has them, without holes
      * @param errors paths that could not be looked at, or are not in the piece
+     * @param detour a sentence that says where symlinks have led the target; empty without any
      */
     public record Result(
-            long created, long replaced, long kept, long bytes, int errors, Privileged privileged) {
+            long created,
+            long replaced,
+            long kept,
+            long bytes,
+            int errors,
+            Privileged privileged,
+            String detour) {
         /** For people. */
         public String text() {
             return String.format(
@@ -101,13 +109,14 @@ public final class RestorePreview {
                 Posix.close(target);
             }
         }
-        return new Result(created, replaced, kept, bytes, monitor.errors(), privileged);
+        return new Result(
+                created, replaced, kept, bytes, monitor.errors(), privileged, route.detour());
     }
 
     /** -1 when it is not there. */
     private int openTarget() throws IOException {
         try {
-            return TargetFolders.openTarget(spec.target(), false);
+            return TargetFolders.openTarget(spec.target(), false, route);
         } catch (Posix.Failure e) {
             if (e.errno() == Posix.ENOENT) {
                 return -1;

@@ -55,6 +55,11 @@ final class TargetFolders extends OpenFolders {
      * @throws JobFailed when somebody else's symlink is on the way
      */
     static int openTarget(byte[] path, boolean makes) throws IOException {
+        return openTarget(path, makes, new TargetRoute());
+    }
+
+    /** The same, and tells {@code route} where the path leads, also when its end is missing. */
+    static int openTarget(byte[] path, boolean makes, TargetRoute route) throws IOException {
         int user = Posix.user();
         Deque<byte[]> names = new ArrayDeque<>();
         addNames(names, path);
@@ -62,8 +67,9 @@ final class TargetFolders extends OpenFolders {
         int at = openRoot();
         try {
             while (!names.isEmpty()) {
-                byte[] name = names.pop();
+                byte[] name = names.element();
                 FileScanner.Stat stat = makes ? statOrMake(at, name) : Posix.stat(at, name);
+                names.pop();
                 if (stat.type() == ManifestEntry.Type.SYMLINK) {
                     if (stat.uid() != 0 && stat.uid() != user || ++links > MOST_LINKS) {
                         throw new JobFailed(
@@ -76,7 +82,9 @@ final class TargetFolders extends OpenFolders {
                                         + "; nothing was restored. Name the folder that is meant");
                     }
                     byte[] leadsTo = Posix.readlinkat(at, name);
-                    if (leadsTo.length > 0 && leadsTo[0] == '/') {
+                    boolean absolute = leadsTo.length > 0 && leadsTo[0] == '/';
+                    route.follow(absolute);
+                    if (absolute) {
                         Posix.close(at);
                         at = openRoot();
                     }
@@ -85,9 +93,13 @@ final class TargetFolders extends OpenFolders {
                     int next = Posix.openat(at, name, STEP, 0);
                     Posix.close(at);
                     at = next;
+                    route.enter(name);
                 }
             }
             return Posix.openat(at, utf8("."), Posix.O_DIRECTORY, 0);
+        } catch (Posix.Failure e) {
+            names.forEach(route::enter);
+            throw e;
         } finally {
             Posix.close(at);
         }

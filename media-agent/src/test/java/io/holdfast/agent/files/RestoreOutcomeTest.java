@@ -82,4 +82,18 @@ class RestoreOutcomeTest {
         assertThat(Files.getAttribute(dir.resolve("other/uid"), "unix:mode")).isEqualTo(0104755);
         assertThat(message(dir.resolve("own"), RestoreOrder.newBuilder())).isEmpty();
     }
+
+    @Test
+    void aTargetBehindASymlinkIsNamed() throws Exception {
+        assumeTrue(Posix.isRoot());
+        Path outside = Files.createDirectory(dir.resolve("outside"));
+        Files.createSymbolicLink(dir.resolve("hop"), outside);
+        Path link = Files.createDirectory(dir.resolve("restored")).resolve("link");
+        Files.createSymbolicLink(link, Path.of("./../hop"));
+        for (boolean dry : new boolean[] {true, false}) {
+            assertThat(message(link.resolve("new/er"), RestoreOrder.newBuilder().setDryRun(dry)))
+                    .contains("symlink", "'" + outside + "/new/er'");
+        }
+        assertThat(outside.resolve("new/er/plain")).exists();
+    }
 }
