@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 
 /** What a restore does with files that stand where it wants to write. */
 public enum Overwrite {
-    /** It restores into an empty folder alone. */
+    /** It does not begin: a whole tree needs an empty folder, chosen paths need their names there to be free. */
     REFUSE,
 
     /** They stay; what is missing is restored. */

@@ -76,7 +76,8 @@ final class RestoreCommand extends ApiCommand {
                     "What to do with files that exist: replace them always, only those that are"
                             + " older than the backup's, only those that changed (other size or"
                             + " time: goes on with an interrupted restore), or never. Alone:"
-                            + " always. Default: a folder with content is refused.")
+                            + " always. Default: a whole backup needs an empty folder; chosen paths"
+                            + " need only their own names there to be free.")
     private @Nullable String overwrite;
 
     @Option(

@@ -21,7 +21,8 @@ import java.util.UUID;
  * The piece may be a thief's: what is in it costs its own restore, and not the agent.
  *
  * <p>The target folder stands for the folder that was backed up and takes its attributes (not when
- * only some paths are restored). Everything is reached from the target's descriptor, step by step,
+ * only some paths are restored; {@link Vacancy} says what it may hold).
+ * Everything is reached from the target's descriptor, step by step,
  * and no symlink below it is ever followed, also none that somebody plants meanwhile. Names that are
  * no names ({@code ..}, a slash) are refused.
  *
@@ -166,9 +167,9 @@ public final class RestoreJob {
                     // A restore that breaks off has no result to say it in.
                     monitor.info(spec.target(), route.detour());
                 }
-                boolean empty = checkEmpty(fd, spec);
+                Vacancy.check(fd, spec, piece, start);
                 privileged =
-                        new TreeWriter(state, storage, piece, fd, empty, start.include())
+                        new TreeWriter(state, storage, piece, fd, isBlank(fd), start.include())
                                 .run(start.top());
                 Posix.syncfs(fd, spec.target());
             } finally {
@@ -215,16 +216,10 @@ public final class RestoreJob {
         return PathBytes.isSafeName(name) ? name : TargetFolders.utf8("restored");
     }
 
-    /** Whether the target is empty. @throws JobFailed when it must be, and is not */
-    static boolean checkEmpty(int target, Spec spec) throws IOException {
-        boolean empty = Posix.list(target, spec.target()).isEmpty();
-        if (!empty && spec.overwrite() == Overwrite.REFUSE) {
-            throw new JobFailed(
-                    "Target "
-                            + PathBytes.text(spec.target())
-                            + " is not empty; nothing was restored. Name an empty folder, or say"
-                            + " what to overwrite (never, older, changed, always)");
-        }
-        return empty;
+    /** Whether the target holds nothing that a restore has to respect, not even its own attributes. */
+    private boolean isBlank(int target) throws IOException {
+        return spec.overwrite() == Overwrite.REFUSE
+                ? route.isNew()
+                : Posix.list(target, spec.target()).isEmpty();
     }
 }

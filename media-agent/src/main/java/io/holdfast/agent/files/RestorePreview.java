@@ -89,10 +89,10 @@ public final class RestorePreview {
                         PieceReader.open(
                                 storage, key, spec.pieceHeader(), monitor::checkCancelled);
                 OpenFolders there = new OpenFolders(target)) {
-            if (target >= 0) {
-                var _ = RestoreJob.checkEmpty(target, spec);
-            }
             Start start = Start.of(piece, spec);
+            if (target >= 0) {
+                Vacancy.check(target, spec, piece, start);
+            }
             ManifestEntry top = start.top();
             Include include = start.include();
             if (top.type() == ManifestEntry.Type.DIRECTORY) {

@@ -68,7 +68,7 @@ final class TargetFolders extends OpenFolders {
         try {
             while (!names.isEmpty()) {
                 byte[] name = names.element();
-                FileScanner.Stat stat = makes ? statOrMake(at, name) : Posix.stat(at, name);
+                FileScanner.Stat stat = makes ? statOrMake(at, name, route) : Posix.stat(at, name);
                 names.pop();
                 if (stat.type() == ManifestEntry.Type.SYMLINK) {
                     if (stat.uid() != 0 && stat.uid() != user || ++links > MOST_LINKS) {
@@ -109,7 +109,9 @@ final class TargetFolders extends OpenFolders {
         return Posix.openat(Posix.AT_FDCWD, utf8("/"), STEP, 0);
     }
 
-    private static FileScanner.Stat statOrMake(int folder, byte[] name) throws Posix.Failure {
+    private static FileScanner.Stat statOrMake(int folder, byte[] name, TargetRoute route)
+            throws Posix.Failure {
+        route.made(false);
         try {
             return Posix.stat(folder, name);
         } catch (Posix.Failure e) {
@@ -117,6 +119,7 @@ final class TargetFolders extends OpenFolders {
                 throw e;
             }
             Posix.mkdirat(folder, name, 0777);
+            route.made(true);
             return Posix.stat(folder, name);
         }
     }

@@ -10,6 +10,7 @@ import java.util.Deque;
 final class TargetRoute {
     private final Deque<String> names = new ArrayDeque<>();
     private boolean linked;
+    private boolean made;
 
     /** Notes a step into a folder. */
     void enter(byte[] name) {
@@ -27,6 +28,16 @@ final class TargetRoute {
         if (absolute) {
             names.clear();
         }
+    }
+
+    /** Notes whether the folder of the newest step had to be made. */
+    void made(boolean missing) {
+        made = missing;
+    }
+
+    /** Whether the restore has made the target itself. */
+    boolean isNew() {
+        return made;
     }
 
     /** A sentence that names the real place; empty when no symlink was on the way. */

@@ -77,14 +77,15 @@ final class TreeWriter {
 
     /**
      * @param target descriptor of the target; the caller closes it
-     * @param empty whether the target holds nothing yet
+     * @param blank whether the target may take the attributes of a chosen folder: it is new, or it is empty and the
+     *     order says what to overwrite
      */
     TreeWriter(
             RestoreState state,
             JobStorage storage,
             PieceReader piece,
             int target,
-            boolean empty,
+            boolean blank,
             Include include) {
         this.state = state;
         this.spec = state.spec();
@@ -98,7 +99,7 @@ final class TreeWriter {
         this.links = new HardLinks(state, target, firstNames);
         this.keepsFolders =
                 spec.overwrite() == Overwrite.NEVER || spec.overwrite() == Overwrite.OLDER;
-        this.keepsTop = !empty && (keepsFolders || !spec.from().isEmpty());
+        this.keepsTop = !blank && (keepsFolders || !spec.from().isEmpty());
         this.include = include;
         this.piece = piece;
         this.target = target;

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -154,5 +155,42 @@ class OverwriteTest {
         }
         assertThat(Files.exists(old, LinkOption.NOFOLLOW_LINKS)).isFalse();
         assertThat(mine).exists();
+    }
+
+    @Test
+    void chosenPathsAreRefusedOnlyWhereTheirNamesAreTaken() throws Exception {
+        assertThat(jobs.restore(piece, target, "in/gone", List.of("in/gone")).errors()).isZero();
+        assertThat(target.resolve("gone")).hasContent("backed up");
+        assertThatThrownBy(() -> jobs.restore(piece, target, "in", List.of()))
+                .hasMessageContainingAll("has 'gone' already", "--overwrite");
+        assertThat(target.resolve("same")).doesNotExist();
+        assertThatThrownBy(() -> jobs.restore(piece, target, "", List.of("in/gone")))
+                .hasMessageContaining("has 'in' already");
+        Files.createSymbolicLink(target.resolve("same"), Path.of("nowhere"));
+        assertThatThrownBy(() -> jobs.restore(piece, target, "in/same", List.of()))
+                .hasMessageContaining("has 'same' already");
+    }
+
+    @Test
+    void aPieceOfOneFileNeedsOnlyItsName() throws Exception {
+        ChunkId one =
+                jobs.backup(dir.resolve("source/in/gone"), false, BackupJob.Hook.NONE)
+                        .pieceHeader();
+        assertThat(jobs.preview(one, target, Overwrite.REFUSE).created()).isEqualTo(1);
+        assertThat(jobs.restore(one, target, Overwrite.REFUSE).files()).isEqualTo(1);
+        assertThatThrownBy(() -> jobs.preview(one, target, Overwrite.REFUSE))
+                .hasMessageContaining("has 'gone' already");
+    }
+
+    @Test
+    void aChosenFolderGivesItsAttributesOnlyToANewTarget() throws Exception {
+        for (Path shared : List.of(Files.createDirectory(dir.resolve("empty")), target)) {
+            Files.setAttribute(shared, "unix:mode", 01777);
+            assertThat(jobs.restore(piece, shared, "in", List.of("in")).errors()).isZero();
+            assertThat(Files.getAttribute(shared, "unix:mode")).isEqualTo(041777);
+        }
+        jobs.restore(piece, dir.resolve("new"), "in", List.of("in"));
+        assertThat(Files.getLastModifiedTime(dir.resolve("new")))
+                .isEqualTo(Files.getLastModifiedTime(dir.resolve("source/in")));
     }
 }

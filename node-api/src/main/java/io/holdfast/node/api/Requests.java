@@ -51,7 +51,8 @@ public final class Requests {
      * @param targetPath folder there; the piece's paths are created below it
      * @param from path below the piece's root: names in the target count from there; absent: the root
      * @param include paths below the piece's root; empty: everything
-     * @param overwrite what becomes of files that exist: {@code refuse} (a target that holds anything is refused; the
+     * @param overwrite what becomes of files that exist: {@code refuse} (a whole piece needs an empty target,
+     *     chosen paths need their names at its top to be free; the
      *     default, also {@code false}), {@code never}, {@code older}, {@code changed} or {@code always} (also {@code
      *     true})
      * @param dryRun whether it is only told what would be done

@@ -1,0 +1,72 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.standard.Overwrite;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * What a target may hold when the order does not say what to overwrite. A whole tree needs an empty folder. Chosen
+ * paths, and a piece of one file, need only the names that they make at the top of the target.
+ */
+final class Vacancy {
+    private Vacancy() {}
+
+    /**
+     * Looks, before anything is written.
+     *
+     * @param target its descriptor
+     * @throws JobFailed when something is in the way
+     */
+    static void check(int target, RestoreJob.Spec spec, PieceReader piece, Start start)
+            throws IOException {
+        if (spec.overwrite() != Overwrite.REFUSE) {
+            return;
+        }
+        Set<byte[]> taken = new TreeSet<>(Arrays::compareUnsigned);
+        taken.addAll(Posix.list(target, spec.target()));
+        if (taken.isEmpty()) {
+            return;
+        }
+        Include include = start.include();
+        if (start.top().type() != ManifestEntry.Type.DIRECTORY) {
+            requireFree(RestoreJob.nameOfSingle(piece), taken, spec);
+            return;
+        }
+        if (spec.from().isEmpty() && include.everything()) {
+            throw refused(spec, "is not empty");
+        }
+        try {
+            for (ManifestEntry entry : piece.entries(start.top())) {
+                if (include.wants(entry.name()) || include.leadsTo(entry.name())) {
+                    requireFree(entry.name(), taken, spec);
+                }
+            }
+        } catch (UncheckedIOException e) {
+            throw Objects.requireNonNull(e.getCause());
+        }
+    }
+
+    private static void requireFree(byte[] name, Set<byte[]> taken, RestoreJob.Spec spec)
+            throws JobFailed {
+        if (taken.contains(name)) {
+            throw refused(spec, "has '" + PathBytes.text(name) + "' already");
+        }
+    }
+
+    private static JobFailed refused(RestoreJob.Spec spec, String why) {
+        return new JobFailed(
+                "Target "
+                        + PathBytes.text(spec.target())
+                        + " "
+                        + why
+                        + "; nothing was restored. Name an empty folder, or say what to replace"
+                        + " with --overwrite (never, older, changed, always)");
+    }
+}
