@@ -166,6 +166,7 @@ final class JobCommand {
                                     include,
                                     Overwrite.of(target).word(),
                                     target.params().contains(new Positional("dry-run")),
+                                    target.has("numeric-owners"),
                                     id,
                                     null));
         }

@@ -88,6 +88,13 @@ final class RestoreCommand extends ApiCommand {
     private boolean dryRun;
 
     @Option(
+            names = "--numeric-owners",
+            description =
+                    "Give files the user and group numbers of the backup, as a restore from a"
+                            + " rescue system needs. Default: by name, where the client knows it.")
+    private boolean numericOwners;
+
+    @Option(
             names = "--wait",
             negatable = true,
             defaultValue = "true",
@@ -147,6 +154,7 @@ final class RestoreCommand extends ApiCommand {
                                                 paths,
                                                 overwrite,
                                                 dryRun,
+                                                numericOwners,
                                                 id,
                                                 grant)));
         if (waits) {

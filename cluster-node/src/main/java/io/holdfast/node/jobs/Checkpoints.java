@@ -91,7 +91,8 @@ public final class Checkpoints {
                 + JobPlanner.pieceOf(job.job()).map(UUID::toString).orElse("PIECE")
                 + " --to CLIENT --target "
                 + target
-                + " --overwrite changed";
+                + " --overwrite changed"
+                + (JobPlanner.hasNumericOwners(job.job()) ? " --numeric-owners" : "");
     }
 
     /** The same message, with what became of the job since. */

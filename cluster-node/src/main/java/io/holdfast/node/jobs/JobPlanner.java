@@ -60,6 +60,7 @@ public final class JobPlanner {
     private static final String FROM = "from";
 
     private static final Positional DRY_RUN = new Positional("dry-run");
+    private static final Positional NUMERIC_OWNERS = new Positional("numeric-owners");
 
     /** The catalog's field for a piece of which {@code dataPiece} is only the folder that its sources are in. */
     public static final String SOURCES = "sources";
@@ -173,7 +174,7 @@ public final class JobPlanner {
                         .toList();
     }
 
-    /** A restore of a catalogued piece onto a client. */
+    /** A restore of a catalogued piece onto a client, whose owners go by name. */
     public static Job restore(
             CatalogRecord row,
             Client target,
@@ -184,12 +185,30 @@ public final class JobPlanner {
             boolean dryRun,
             @Nullable String grant,
             UUID job) {
+        return restore(row, target, folder, from, include, overwrite, dryRun, false, grant, job);
+    }
+
+    /** A restore of a catalogued piece onto a client. */
+    public static Job restore(
+            CatalogRecord row,
+            Client target,
+            String folder,
+            @Nullable String from,
+            List<String> include,
+            Overwrite overwrite,
+            boolean dryRun,
+            boolean numericOwners,
+            @Nullable String grant,
+            UUID job) {
         Identifier location = Identifier.parse(row.location());
         Identifier input = readOf(location, row.piece());
         List<Identifier.Param> params = new ArrayList<>();
         overwrite.param().ifPresent(params::add);
         if (dryRun) {
             params.add(DRY_RUN);
+        }
+        if (numericOwners) {
+            params.add(NUMERIC_OWNERS);
         }
         List<String> wanted = inPiece(row.dataPiece(), include);
         if (from != null && !from.isEmpty()) {
@@ -203,6 +222,11 @@ public final class JobPlanner {
         }
         Identifier output = new Identifier(target.view().address(), "WRITE", params, folder);
         return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
+    }
+
+    /** Whether a restore keeps the numbers of users and groups. */
+    static boolean hasNumericOwners(Job restore) {
+        return restore.pairs().getFirst().output().params().contains(NUMERIC_OWNERS);
     }
 
     /** The identifier from which a piece is read. */

@@ -203,6 +203,7 @@ final class JobService {
                         request.include(),
                         overwrite(request.overwrite()),
                         request.dryRun(),
+                        request.numericOwners(),
                         request.grant(),
                         id);
         job.pairs()

@@ -493,6 +493,10 @@ class CommandTest {
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(r.err()).contains("From the backup of ");
         assertThat(LOCAL.asked).anyMatch(a -> a.startsWith("restore") && a.contains("docs/a"));
+        assertThat(LOCAL.asked).noneMatch(a -> a.contains(" numeric"));
+        assertThat(asked("restore", "crit:/home", "--target", "/t", "--numeric-owners").code())
+                .isZero();
+        assertThat(LOCAL.asked).anyMatch(a -> a.startsWith("restore") && a.contains(" numeric"));
         String id = FakeNodeApi.PIECE.toString();
         assertThat(asked("ls", id.substring(0, 9)).code()).isZero();
         assertThat(asked("ls", "crit:/home/docs").code()).isZero();

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.holdfast.agent.files.FilesMethod;
+import io.holdfast.agent.method.Methods;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.agent.proto.v1.TicketBody;
@@ -24,6 +26,8 @@ import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
+import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -462,5 +466,32 @@ class JobPlannerTest {
         assertThat(reading.getAgent()).isEqualTo(TestCluster.NONCRIT.toString());
         assertThat(Wire.chunkIds(reading.getPieces(), 9)).containsExactly(header);
         assertThat(reading.getPiece().isEmpty()).isTrue();
+    }
+
+    @Test
+    void anAgentKnowsTheParametersOfARestore() {
+        TestCluster cluster = TestCluster.create();
+        CatalogRecord row = piece(cluster);
+        Job planned =
+                JobPlanner.restore(
+                        row,
+                        cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
+                        "/target",
+                        "etc",
+                        List.of("etc/fstab"),
+                        Overwrite.OLDER,
+                        true,
+                        true,
+                        null,
+                        TestCluster.jobId(2));
+        JobRecord job = cluster.open(planned, "restore", TestCluster.CRIT, "");
+        JobOrder order =
+                JobPlanner.restoreOrder(
+                        cluster.lookup(), job, row, TestCluster.chunkId(1), context(DR));
+        Identifier output = Identifier.parse(order.getOutput());
+        assertThat(output.has("numeric-owners")).isTrue();
+        FilesMethod files = new FilesMethod("test", Path.of("cache"), 1, InstantSource.system());
+        assertThat(new Methods(files, List.of()).forTarget(output)).isSameAs(files);
+        assertThat(Checkpoints.message(job, Optional.empty())).endsWith(" --numeric-owners");
     }
 }

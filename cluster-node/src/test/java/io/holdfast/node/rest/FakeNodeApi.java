@@ -363,7 +363,8 @@ public final class FakeNodeApi implements NodeApi {
                         + " "
                         + request.include()
                         + " "
-                        + request.overwrite(),
+                        + request.overwrite()
+                        + (request.numericOwners() ? " numeric" : ""),
                 jobIn(JobView.State.OPEN));
     }
 

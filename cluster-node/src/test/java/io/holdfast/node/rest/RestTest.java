@@ -127,6 +127,7 @@ class RestTest {
                                                 List.of("a"),
                                                 "always",
                                                 false,
+                                                false,
                                                 null,
                                                 null))
                                 .id())

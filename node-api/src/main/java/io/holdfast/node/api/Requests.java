@@ -56,6 +56,7 @@ public final class Requests {
      *     default, also {@code false}), {@code never}, {@code older}, {@code changed} or {@code always} (also {@code
      *     true})
      * @param dryRun whether it is only told what would be done
+     * @param numericOwners whether users and groups keep the numbers of the backup; absent: they go by name
      * @param operation as in {@link Backup}
      * @param grant lets the target's agent read another client's piece ({@code Grants}), in base64url; absent
      *     when the piece is its own
@@ -68,6 +69,7 @@ public final class Requests {
             @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> include,
             @Nullable String overwrite,
             boolean dryRun,
+            boolean numericOwners,
             @Nullable UUID operation,
             @Nullable String grant) {
         /** Copies the list. */
