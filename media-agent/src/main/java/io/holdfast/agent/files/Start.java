@@ -4,6 +4,7 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.PathText;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.standard.CatalogRecord;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,11 +26,7 @@ record Start(ManifestEntry top, Include include) {
             steps = steps.isEmpty() ? piece.steps(root, path).orElse(List.of()) : steps;
         }
         if (steps.isEmpty()) {
-            throw new JobFailed(
-                    spec.from()
-                            + " is not in the piece; nothing was restored. See what is, with:"
-                            + " holdfast ls PIECE, and which backups have it: holdfast versions"
-                            + " CLIENT:PATH");
+            throw notThere(piece.header().record(), spec.from());
         }
         ManifestEntry last = steps.getLast();
         if (last.type() == ManifestEntry.Type.DIRECTORY) {
@@ -52,5 +49,17 @@ record Start(ManifestEntry top, Include include) {
             below.add(path.substring(spec.from().length() + 1));
         }
         return below;
+    }
+
+    private static JobFailed notThere(CatalogRecord piece, String path) {
+        String source = piece.dataPiece();
+        String named = piece.clientName() + ":" + source + (source.endsWith("/") ? "" : "/") + path;
+        return new JobFailed(
+                path
+                        + " is not in the piece; nothing was restored. See what is, with: holdfast ls "
+                        + piece.piece()
+                        + ", and which backups have it: holdfast versions '"
+                        + named.replace("'", "'\\''")
+                        + "'");
     }
 }

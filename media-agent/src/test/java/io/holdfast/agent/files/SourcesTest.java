@@ -65,6 +65,11 @@ class SourcesTest {
         assertThatThrownBy(() ->
                         jobs.restore(backup.pieceHeader(), dir.resolve("x"), "etc", List.of("top")))
                 .hasMessageContaining("top is not in etc");
+        assertThatThrownBy(
+                        () -> jobs.restore(backup.pieceHeader(), target, "etc/no such", List.of()))
+                .hasMessageContainingAll(
+                        "holdfast ls " + jobs.piece,
+                        "holdfast versions 'c:" + source + "/etc/no such'");
     }
 
     /** One source that is missing must not cost the others, nor be forgotten. */
