@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
  * CLIENT:/PATH} for the newest backup that has the path.
  *
  * @param path below the piece's root; empty for all of it
+ * @param passedOver the newest backup that was not chosen because it is incomplete
  */
-record PieceChoice(PieceView piece, String path) {
+record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver) {
     /** What a command's help says of it. */
     static final String HELP =
             "An id as pieces shows it, its beginning, or CLIENT:/PATH for the newest backup of"
@@ -30,6 +31,10 @@ record PieceChoice(PieceView piece, String path) {
 
     private static final int MOST = 20_000;
     private static final Set<String> GONE = Set.of("EXPIRED", "LOST");
+
+    PieceChoice(PieceView piece, String path) {
+        this(piece, path, Optional.empty());
+    }
 
     /**
      * Finds it.
@@ -136,6 +141,7 @@ record PieceChoice(PieceView piece, String path) {
                 .findFirst()
                 .or(() -> found.stream().filter(c -> !c.lacks(path)).findFirst())
                 .or(() -> found.stream().findFirst())
+                .map(chosen -> chosen.among(found, path))
                 .orElseThrow(() ->
                         new Problem(
                                 ExitCode.FAILED,
@@ -148,6 +154,18 @@ record PieceChoice(PieceView piece, String path) {
                                                 : " until " + Text.time(Moment.of(until)))
                                         + ".",
                                 "See: holdfast pieces --client " + name + "."));
+    }
+
+    /** This choice, with what was passed over for it; {@code all} come newest first. */
+    private PieceChoice among(List<PieceChoice> all, String meant) {
+        return new PieceChoice(
+                piece,
+                path,
+                all.stream()
+                        .takeWhile(c -> !c.equals(this))
+                        .filter(c -> c.lacks(meant))
+                        .map(PieceChoice::piece)
+                        .findFirst());
     }
 
     /** The backups of a client that may have a path, newest first. */

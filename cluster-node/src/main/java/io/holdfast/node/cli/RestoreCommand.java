@@ -138,6 +138,14 @@ final class RestoreCommand extends ApiCommand {
                             + piece
                             + ".");
         }
+        choice.passedOver()
+                .ifPresent(newer ->
+                        output.note(
+                                "The newer backup of "
+                                        + Text.time(newer.backupTime())
+                                        + ", piece "
+                                        + newer.piece()
+                                        + ", is passed over: it is incomplete. To restore from it, name its id."));
         String grant = PieceGrant.make(cluster, piece, client, passphraseFile);
         UUID id = Jobs.newId();
         JobView job =

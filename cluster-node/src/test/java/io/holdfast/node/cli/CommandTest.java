@@ -134,6 +134,7 @@ class CommandTest {
             node.asked.clear();
             node.problem = null;
             node.silentCatalog = false;
+            node.newerPieces = List.of();
             node.needs = List.of();
             node.meanwhile = () -> {};
             node.busy = () -> {};
@@ -497,6 +498,12 @@ class CommandTest {
         assertThat(asked("restore", "crit:/home", "--target", "/t", "--numeric-owners").code())
                 .isZero();
         assertThat(LOCAL.asked).anyMatch(a -> a.startsWith("restore") && a.contains(" numeric"));
+        assertThat(r.err()).doesNotContain("passed over");
+        UUID lacking = new UUID(7, 7);
+        LOCAL.newerPieces = List.of(FakeNodeApi.pieceWith(lacking, Map.of("lacks", "/home/docs")));
+        assertThat(asked("restore", "crit:/home/docs/a", "--target", "/t").err())
+                .contains("piece " + FakeNodeApi.PIECE, lacking + ", is passed over");
+        LOCAL.newerPieces = List.of();
         String id = FakeNodeApi.PIECE.toString();
         assertThat(asked("ls", id.substring(0, 9)).code()).isZero();
         assertThat(asked("ls", "crit:/home/docs").code()).isZero();

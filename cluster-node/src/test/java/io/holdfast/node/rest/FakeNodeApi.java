@@ -51,6 +51,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A node that answers with the same values every time, or with the problem it was told. */
@@ -390,8 +391,13 @@ public final class FakeNodeApi implements NodeApi {
     }
 
     private static PieceView onePiece() {
+        return pieceWith(PIECE, Map.of("files", "10"));
+    }
+
+    /** A backup of /home with these free fields. */
+    public static PieceView pieceWith(UUID id, Map<String, String> optional) {
         return new PieceView(
-                PIECE,
+                id,
                 CLIENT,
                 "crit",
                 "/home",
@@ -407,8 +413,11 @@ public final class FakeNodeApi implements NodeApi {
                 NOON,
                 "NORMAL",
                 List.of("dr"),
-                Map.of("files", "10"));
+                optional);
     }
+
+    /** Listed before the one piece that is always there. */
+    public volatile List<PieceView> newerPieces = List.of();
 
     /** Whether one of several catalogs does not answer. */
     public volatile boolean silentCatalog;
@@ -418,7 +427,9 @@ public final class FakeNodeApi implements NodeApi {
         if (silentCatalog && !filter.partial()) {
             throw new ApiException(ApiException.Kind.UNAVAILABLE, "Catalog far did not answer", "");
         }
-        return answer("pieces " + filter, List.of(onePiece()));
+        return answer(
+                "pieces " + filter,
+                Stream.concat(newerPieces.stream(), Stream.of(onePiece())).toList());
     }
 
     @Override
