@@ -84,13 +84,18 @@ public final class Checkpoints {
             return by + "; what it had stored is kept";
         }
         String target = job.job().pairs().getFirst().output().location();
+        String how =
+                JobPlanner.writesWholePiece(job.job())
+                        ? ": holdfast restore "
+                                + JobPlanner.pieceOf(job.job()).map(UUID::toString).orElse("PIECE")
+                                + " --to CLIENT --target "
+                                + target
+                        : " as before, with";
         return by
                 + "; the files that it had restored stay in "
                 + target
-                + ", and no other job goes on with it. Order it again: holdfast restore "
-                + JobPlanner.pieceOf(job.job()).map(UUID::toString).orElse("PIECE")
-                + " --to CLIENT --target "
-                + target
+                + ", and no other job goes on with it. Order it again"
+                + how
                 + " --overwrite changed"
                 + (JobPlanner.hasNumericOwners(job.job()) ? " --numeric-owners" : "");
     }

@@ -224,6 +224,14 @@ public final class JobPlanner {
         return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
     }
 
+    /** Whether a restore writes all of its piece: no chosen paths, and no dry run. */
+    static boolean writesWholePiece(Job restore) {
+        Identifier output = restore.pairs().getFirst().output();
+        return output.param(FROM).isEmpty()
+                && includes(output).isEmpty()
+                && !output.params().contains(DRY_RUN);
+    }
+
     /** Whether a restore keeps the numbers of users and groups. */
     static boolean hasNumericOwners(Job restore) {
         return restore.pairs().getFirst().output().params().contains(NUMERIC_OWNERS);

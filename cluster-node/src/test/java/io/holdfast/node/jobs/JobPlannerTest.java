@@ -492,6 +492,8 @@ class JobPlannerTest {
         assertThat(output.has("numeric-owners")).isTrue();
         FilesMethod files = new FilesMethod("test", Path.of("cache"), 1, InstantSource.system());
         assertThat(new Methods(files, List.of()).forTarget(output)).isSameAs(files);
-        assertThat(Checkpoints.message(job, Optional.empty())).endsWith(" --numeric-owners");
+        assertThat(Checkpoints.message(job, Optional.empty()))
+                .as("no command that would restore the whole piece there")
+                .endsWith("as before, with --overwrite changed --numeric-owners");
     }
 }
