@@ -50,7 +50,7 @@ class RouteCallTest {
     @Test
     void eachMethodHasARouteThatTheServerServes() throws IOException {
         List<String> served =
-                Files.readAllLines(Path.of("ROLES.md")).stream()
+                Files.readAllLines(Path.of("../cluster-node/ROLES.md")).stream()
                         .filter(line -> line.startsWith("| `"))
                         .map(line -> line.split("`")[1].replaceAll("\\{\\w+}", "{}"))
                         .toList();
