@@ -85,9 +85,15 @@ public final class YamlSection {
             root = new Yaml(options).compose(new StringReader(text));
         } catch (MarkedYAMLException e) {
             int line = e.getProblemMark() == null ? 1 : e.getProblemMark().getLine() + 1;
+            String hint =
+                    String.valueOf(e.getMessage()).contains("alias")
+                            ? ". Put what begins with * in quotes"
+                            : "";
             throw new ConfigException(
                     file,
-                    List.of(new ConfigException.Problem(line, "is not YAML: " + e.getProblem())));
+                    List.of(
+                            new ConfigException.Problem(
+                                    line, "is not YAML: " + e.getProblem() + hint)));
         } catch (YAMLException e) {
             throw new ConfigException(
                     file,
