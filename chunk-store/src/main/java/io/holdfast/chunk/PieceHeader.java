@@ -1,6 +1,7 @@
 package io.holdfast.chunk;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.chunk.proto.v2.OptionalField;
 import io.holdfast.chunk.proto.v2.PieceBody;
@@ -195,7 +196,7 @@ public record PieceHeader(
         byte[] body = Arrays.copyOfRange(frame, header.headerBytes(), frame.length);
         PieceHeader piece;
         try {
-            piece = of(header, PieceBody.parseFrom(body));
+            piece = of(header, DiscardUnknownFieldsParser.wrap(PieceBody.parser()).parseFrom(body));
         } catch (InvalidProtocolBufferException | FormatException e) {
             throw corrupt(e.getMessage());
         }

@@ -58,8 +58,11 @@ final class ProtoStream {
         return (int) length;
     }
 
-    static byte[] bytes(InputStream in) throws IOException {
+    static byte[] bytes(InputStream in, int most) throws IOException {
         int length = length(in);
+        if (length > most) {
+            throw new IOException("a field has " + length + " bytes, and may have " + most);
+        }
         byte[] bytes = in.readNBytes(length);
         if (bytes.length != length) {
             throw new EOFException("a field of " + length + " bytes is cut off");

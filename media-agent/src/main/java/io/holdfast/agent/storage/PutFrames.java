@@ -22,6 +22,9 @@ final class PutFrames {
     /** Frames in one request. */
     static final int MAX_FRAMES = 4096;
 
+    /** Of the context, and of the session. Protobuf keeps unknown fields at many times their size. */
+    private static final int MAX_HEAD_BYTES = 1024;
+
     private static final int FIELD_CONTEXT = 1;
     private static final int FIELD_SESSION = 2;
     private static final int FIELD_SEQUENCE = 3;
@@ -137,9 +140,10 @@ final class PutFrames {
 
         private void field(int field, int type, InputStream stream) throws IOException {
             if (field == FIELD_CONTEXT && type == ProtoStream.BYTES) {
-                context = RequestContext.parseFrom(ProtoStream.bytes(stream));
+                context = RequestContext.parseFrom(ProtoStream.bytes(stream, MAX_HEAD_BYTES));
             } else if (field == FIELD_SESSION && type == ProtoStream.BYTES) {
-                session = UnsafeByteOperations.unsafeWrap(ProtoStream.bytes(stream));
+                session =
+                        UnsafeByteOperations.unsafeWrap(ProtoStream.bytes(stream, MAX_HEAD_BYTES));
             } else if (field == FIELD_SEQUENCE && type == ProtoStream.VARINT) {
                 sequence = ProtoStream.varint(stream);
             } else if (field == FIELD_FRAME && type == ProtoStream.BYTES) {
@@ -158,7 +162,12 @@ final class PutFrames {
             if (count == ends.length) {
                 ends = Arrays.copyOf(ends, Math.min(MAX_FRAMES, 4 * count));
             }
-            reserve(from, length, stream.available());
+            // gRPC hands over a message when all of it has come.
+            int available = stream.available();
+            if (length > available) {
+                throw new EOFException("frame of " + length + " bytes is cut off");
+            }
+            reserve(from, length, available);
             if (stream.readNBytes(buffer, from, length) != length) {
                 throw new EOFException("frame of " + length + " bytes is cut off");
             }

@@ -5,6 +5,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.holdfast.agent.proto.v1.ReadReply;
 import io.holdfast.agent.proto.v1.StorageGrpc;
+import io.holdfast.agent.wire.Wire;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,7 +34,7 @@ final class ReadFrame {
                         int tag = ProtoStream.tag(stream);
                         for (; tag != 0; tag = ProtoStream.tag(stream)) {
                             if (tag >>> 3 == FIELD_FRAME && (tag & 7) == ProtoStream.BYTES) {
-                                frame = ProtoStream.bytes(stream);
+                                frame = ProtoStream.bytes(stream, Wire.MAX_MESSAGE_BYTES);
                             } else {
                                 ProtoStream.skip(stream, tag & 7);
                             }

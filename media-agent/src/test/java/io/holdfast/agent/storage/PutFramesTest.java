@@ -102,4 +102,36 @@ class PutFramesTest {
         }
         assertThat(parse(Arrays.copyOf(whole, whole.length - 1)).malformed).contains("cut off");
     }
+
+    @Test
+    void aLongContextIsNotParsed() throws Exception {
+        byte[] groups = new byte[100_000];
+        for (int i = 0; i < groups.length; i++) {
+            groups[i] = (byte) (15 << 3 | 3 + i % 2); // begin and end of an unknown, empty group
+        }
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+        out.writeByteArray(1, groups);
+        out.flush();
+        PutFrames frames = parse(bytes.toByteArray());
+        assertThat(frames.malformed).contains("100000 bytes");
+        assertThat(frames.context).isNull();
+    }
+
+    @Test
+    void aLengthThatIsOnlyClaimedTakesNoMemory() {
+        PutFrames frames = parse(new byte[] {4 << 3 | 2, (byte) 0x80, (byte) 0x80, (byte) 0x80, 3});
+        assertThat(frames.malformed).contains("cut off");
+        assertThat(frames.buffer.length).isZero();
+    }
+
+    @Test
+    void thePoolKeepsFewLargeBuffers() {
+        BufferPool large = new BufferPool(32);
+        byte[] given = new byte[9 << 20];
+        for (int i = 0; i < 32; i++) {
+            large.give(given);
+        }
+        assertThat(IntStream.range(0, 32).filter(_ -> large.take(1) == given).count()).isEqualTo(7);
+    }
 }
