@@ -117,7 +117,16 @@ public final class JobJournal {
 
     public synchronized void outcome(UUID job, Outcome outcome) {
         Heard heard = heard(job);
-        heard.outcome = outcome;
+        // Its numbers and its message alone: the rest is as large as an agent likes, and is not
+        // shown.
+        heard.outcome =
+                outcome.toBuilder()
+                        .clearPieceHeader()
+                        .clearRoot()
+                        .clearMounted()
+                        .clearUnmounted()
+                        .clearHalfRestored()
+                        .build();
         heard.untilNanos = System.nanoTime();
     }
 

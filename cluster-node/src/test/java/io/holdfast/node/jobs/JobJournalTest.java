@@ -2,6 +2,7 @@ package io.holdfast.node.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
@@ -212,5 +213,28 @@ class JobJournalTest {
         assertThat(journal.view(job(1)).input()).isEmpty();
         assertThat(journal.view(job(1)).lines())
                 .containsExactly(new JobView.LogLine("ERROR", "", "broken"));
+    }
+
+    @Test
+    void ofAnOutcomeLittleIsKept(@TempDir Path logs) throws Exception {
+        String fat = "x".repeat(100_000);
+        Outcome.Builder said = Outcome.newBuilder();
+        for (var field : Outcome.getDescriptor().getFields()) {
+            Object value =
+                    switch (field.getJavaType()) {
+                        case STRING -> fat;
+                        case BYTE_STRING -> ByteString.copyFromUtf8(fat);
+                        default -> null;
+                    };
+            if (value != null && field.isRepeated()) {
+                said.addRepeatedField(field, value);
+            } else if (value != null) {
+                said.setField(field, value);
+            }
+        }
+        JobJournal kept = new JobJournal(logs);
+        UUID job = UUID.randomUUID();
+        kept.outcome(job, AgentWords.brief(said.build()));
+        assertThat(kept.view(job).outcome().getSerializedSize()).isLessThan(5_000);
     }
 }
