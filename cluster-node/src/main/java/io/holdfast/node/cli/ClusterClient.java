@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
@@ -43,6 +44,10 @@ import org.jspecify.annotations.Nullable;
  * one that takes writes before one that does not. For one thread.
  */
 final class ClusterClient implements AutoCloseable {
+    /** Said beside pieces that another node than the leader has listed. */
+    private static final String BEHIND =
+            "The active site has not answered this: there may be newer backups. See: holdfast status";
+
     /** How long to wait for slower nodes once one that takes writes has answered. */
     private static final Duration GRACE = Duration.ofMillis(400);
 
@@ -237,6 +242,31 @@ final class ClusterClient implements AutoCloseable {
     /** Asks every node in turn until one answers. What a node refuses for good is not asked again. */
     <T> T read(Function<NodeApi, T> call) {
         return inTurn(look(context.nodes()), call);
+    }
+
+    /**
+     * Reads what must be the newest from the node that leads the active site. Only without one, another node is asked, and
+     * the person is told: its catalog may be behind.
+     *
+     * @param patient whether nodes that are busy are waited for, though another one has answered
+     */
+    <T> T readNewest(boolean patient, Function<NodeApi, T> call) {
+        List<Seen> nodes = look(context.nodes());
+        Optional<Seen> leader = nodes.stream().limit(1).filter(Seen::writable).findFirst();
+        List<OperatorContext.Node> busy =
+                nodes.stream().filter(Seen::silent).map(Seen::node).toList();
+        if (patient && leader.isEmpty() && !busy.isEmpty() && nodes.getFirst().answered()) {
+            leader =
+                    look(busy).stream()
+                            .filter(n -> n.writable() && n.epoch() >= nodes.getFirst().epoch())
+                            .findFirst();
+        }
+        if (leader.isPresent()) {
+            return call.apply(leader.get().api());
+        }
+        T answer = inTurn(nodes, call);
+        notes.accept(BEHIND);
+        return answer;
     }
 
     /**

@@ -171,7 +171,8 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
     /** The backups of a client that may have a path, newest first. */
     static List<PieceChoice> having(ClusterClient cluster, UUID client, String path) {
         return cluster
-                .read(api -> api.pieces(new Requests.PieceFilter(client.toString(), MOST)))
+                .readNewest(
+                        true, api -> api.pieces(new Requests.PieceFilter(client.toString(), MOST)))
                 .stream()
                 .filter(p -> !GONE.contains(p.state()))
                 .filter(p ->

@@ -29,7 +29,10 @@ final class PiecesCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, Output output) {
         try {
-            show(cluster.read(api -> api.pieces(new Requests.PieceFilter(client, limit))), output);
+            show(
+                    cluster.readNewest(
+                            false, api -> api.pieces(new Requests.PieceFilter(client, limit))),
+                    output);
             return ExitCode.DONE;
         } catch (ApiException e) {
             if (e.kind() != ApiException.Kind.UNAVAILABLE) {

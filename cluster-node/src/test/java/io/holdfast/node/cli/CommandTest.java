@@ -1563,4 +1563,11 @@ class CommandTest {
         assertThat(asked("key", "remove", "payroll").code()).isZero();
         assertThat(asked("key", "list").out()).doesNotContain("payroll");
     }
+
+    @Test
+    void aStandbyDoesNotListPiecesInSilenceForTheActiveSite() {
+        LOCAL.silentCatalog = true;
+        assertThat(asked("pieces").code()).isEqualTo(ExitCode.INCOMPLETE);
+        assertThat(DR.asked).noneMatch(a -> a.startsWith("pieces"));
+    }
 }
