@@ -1,6 +1,7 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.standard.Overwrite;
 import java.nio.file.Path;
@@ -146,6 +147,9 @@ final class RestoreCommand extends ApiCommand {
                                         + ", piece "
                                         + newer.piece()
                                         + ", is passed over: it is incomplete. To restore from it, name its id."));
+        if (at == null && !piece.toString().startsWith(what)) {
+            noteStranded(cluster, choice.piece(), output);
+        }
         String grant = PieceGrant.make(cluster, piece, client, passphraseFile);
         UUID id = Jobs.newId();
         JobView job =
@@ -170,5 +174,20 @@ final class RestoreCommand extends ApiCommand {
         }
         output.result(job, Jobs.show(job));
         return Jobs.exitCode(job);
+    }
+
+    /** Names the client's newest backup when only a lost site is known to have that. */
+    private static void noteStranded(ClusterClient cluster, PieceView chosen, Output output) {
+        cluster.read(api -> api.lossLedger()).entries().stream()
+                .filter(e ->
+                        chosen.client().equals(e.client()) && !chosen.piece().equals(e.piece()))
+                .filter(e -> e.state().equals("UNPROTECTED") && e.resolution() == null)
+                .filter(e -> e.started().micros() > chosen.backupTime().micros())
+                .reduce((_, newer) -> newer)
+                .ifPresent(e ->
+                        output.note(
+                                "A newer backup, of "
+                                        + Text.time(e.started())
+                                        + ", was made at the lost site. See: holdfast loss-ledger"));
     }
 }

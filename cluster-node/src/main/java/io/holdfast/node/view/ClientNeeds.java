@@ -131,6 +131,18 @@ final class ClientNeeds {
                 "holdfast client show " + f.client());
     }
 
+    static Need stranded(Fact.Stranded f) {
+        return new Need(
+                "stranded-backup",
+                "client " + f.client(),
+                "The newest backup of client "
+                        + f.client()
+                        + ", of "
+                        + time(f.beganMicros())
+                        + ", was made at the lost site and is not known to be here",
+                "holdfast loss-ledger");
+    }
+
     static Need empty(Fact.Empty f) {
         return new Need(
                 "empty-backup",

@@ -153,6 +153,9 @@ public final class Needs {
         /** A store whose newest mark or sweep has failed, and why. */
         record CollectionFailed(Endpoint storage, Site site, String why) implements Fact {}
 
+        /** A client whose newest good backup only a lost site is known to have. */
+        record Stranded(String client, long beganMicros) implements Fact {}
+
         /** A client whose newest backup has no file at all. */
         record Empty(String client, String job) implements Fact {}
 
@@ -313,6 +316,7 @@ public final class Needs {
                 case Fact.Unanswered f -> unanswered(f, nowMicros).ifPresent(needs::add);
                 case Fact.NotShipped f -> notShipped(f, nowMicros).ifPresent(needs::add);
                 case Fact.CollectionFailed f -> needs.add(collectionFailed(f));
+                case Fact.Stranded f -> needs.add(ClientNeeds.stranded(f));
                 case Fact.Empty f -> needs.add(ClientNeeds.empty(f));
                 case Fact.AfterFailed f -> needs.add(ClientNeeds.afterFailed(f));
                 case Fact.Disk f -> disk(f, nowMicros).ifPresent(needs::add);
@@ -395,7 +399,7 @@ public final class Needs {
                         + f.pieces()
                         + (f.pieces() == 1 ? " data piece with " : " data pieces with ")
                         + Sizes.of(f.bytes())
-                        + " are at this site only"
+                        + " are at one site only"
                         + (f.refusesWrites() ? "; ack policy protection: writes are refused" : "")
                         + f.silent()
                                 .map(s -> "; no node of site " + s.word() + " answers")

@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -133,7 +134,46 @@ public final class ScheduledBackups {
                                             time.measured().orElseThrow().takes(),
                                             time.measured().orElseThrow().atMicros())));
         }
+        Map<UUID, Long> stranded = stranded(state);
+        for (Client client : lookup.clients()) {
+            Long began = stranded.get(client.id());
+            if (began != null) {
+                facts.add(new Fact.Stranded(client.view().name(), began));
+            }
+        }
         return facts;
+    }
+
+    /** The backups that a lost site had acknowledged, and that are not known to be at this one. */
+    private static List<JobRecord> strandedJobs(ClusterState state) {
+        return state.lossLedger().stream()
+                .flatMap(entry -> state.job(entry.job()).stream())
+                .filter(job -> job.isGoodBackup() && job.isUnprotectedPiece() && !job.recovered())
+                .filter(job -> job.epoch().site() != state.epoch().site())
+                .toList();
+    }
+
+    /** Of each client whose newest good backup is such a one, when that began. */
+    private static Map<UUID, Long> stranded(ClusterState state) {
+        return strandedJobs(state).stream()
+                .filter(job ->
+                        state.backedMicros(job.client()).equals(Optional.of(job.openedMicros())))
+                .collect(Collectors.toMap(JobRecord::client, JobRecord::openedMicros, Math::max));
+    }
+
+    /** For each client, when the newest good backup began that the active site is known to have. */
+    private static Function<UUID, Optional<Long>> restorable(ClusterState state, Instant now) {
+        Set<UUID> clients = stranded(state).keySet();
+        Map<UUID, Long> before = new HashMap<>();
+        if (!clients.isEmpty()) {
+            state.jobs().stream()
+                    .filter(job -> job.isGoodBackup() && job.isProtected())
+                    .forEach(job -> before.merge(job.client(), job.openedMicros(), Math::max));
+        }
+        return client ->
+                clients.contains(client)
+                        ? Optional.ofNullable(before.get(client))
+                        : backed(state, client, now);
     }
 
     /** When the newest good backup of a client began, of those that are not dated in the future. */
@@ -195,11 +235,11 @@ public final class ScheduledBackups {
      */
     public static Map<String, Double> ages(RecordView lookup, Instant now) {
         Map<String, Double> ages = new java.util.TreeMap<>();
+        Function<UUID, Optional<Long>> restorable = restorable(lookup.state(), now);
         for (Client client : lookup.clients()) {
             if (!client.view().retired()) {
                 long since =
-                        backed(lookup.state(), client.id(), now)
-                                .orElseGet(() -> addedMicros(client.id()));
+                        restorable.apply(client.id()).orElseGet(() -> addedMicros(client.id()));
                 ages.put(client.view().name(), Math.max(0, (micros(now) - since) / 1e6));
             }
         }
@@ -220,11 +260,13 @@ public final class ScheduledBackups {
     public static List<ClientView> clients(RecordView lookup, Instant now) {
         Map<UUID, RecoveryPoint> points = RecoveryPoint.all(lookup, micros(now));
         Map<UUID, RecoveryTime> times = RecoveryTime.all(lookup);
+        Function<UUID, Optional<Long>> restorable = restorable(lookup.state(), now);
         return lookup.clients().stream()
                 .map(c ->
                         client(
                                 lookup,
                                 c,
+                                restorable.apply(c.id()),
                                 Optional.ofNullable(points.get(c.id())),
                                 Optional.ofNullable(times.get(c.id())),
                                 now))
@@ -253,6 +295,7 @@ public final class ScheduledBackups {
     private static ClientView client(
             RecordView lookup,
             Client client,
+            Optional<Long> lastMicros,
             Optional<RecoveryPoint> point,
             Optional<RecoveryTime> time,
             Instant now) {
@@ -271,7 +314,7 @@ public final class ScheduledBackups {
         return new ClientView(
                 client.id(),
                 client.view().name(),
-                backed(lookup.state(), client.id(), now).map(Moment::of).orElse(null),
+                lastMicros.map(Moment::of).orElse(null),
                 next.orElse(null),
                 next.isPresent() ? null : idle,
                 point.map(p -> rpo(p, now)).orElse(null),

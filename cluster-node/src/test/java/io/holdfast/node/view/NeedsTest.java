@@ -313,7 +313,7 @@ class NeedsTest {
         assertThat(need.what())
                 .isEqualTo(
                         "RPO AT RISK since 2026-03-04T11:00:00Z: replication is ASYNC, 12 changes"
-                                + " and 1 data piece with 3.4 kB are at this site only");
+                                + " and 1 data piece with 3.4 kB are at one site only");
         assertThat(need.next()).isEqualTo("holdfast storage list");
         Fact refused = new Fact.AtRisk("ASYNC", 0, 12, 1, 3_400, true, Optional.empty());
         assertThat(need(refused).what()).endsWith("writes are refused");

@@ -153,4 +153,18 @@ class ScheduledBackupsTest {
         cluster.complete(cluster.backup(TestCluster.CRIT, 2));
         assertThat(kinds(DUE)).isEmpty();
     }
+
+    @Test
+    void aBackupThatOnlyTheLostSiteHasIsNotTheLastOne() {
+        cluster.delete(TestCluster.NONCRIT);
+        JobRecord safe =
+                cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
+        cluster.complete(cluster.backup(TestCluster.CRIT, 2));
+        TestCluster dr = cluster.failover(new Epoch(2, Site.DR));
+        assertThat(kinds(dr, DUE)).containsExactly("stranded-backup of client crit");
+        assertThat(ScheduledBackups.clients(dr.lookup(), DUE).getFirst().lastBackup().micros())
+                .isEqualTo(safe.openedMicros());
+        dr.complete(dr.backup(TestCluster.CRIT, 3));
+        assertThat(kinds(dr, DUE)).isEmpty();
+    }
 }
