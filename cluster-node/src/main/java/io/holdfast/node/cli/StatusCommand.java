@@ -125,7 +125,7 @@ final class StatusCommand extends ApiCommand {
             stores.row(
                     store.endpoint(),
                     store.site(),
-                    store.reachable() ? "ok" : "no answer",
+                    !store.reachable() ? "no answer" : isDamaged(s, store) ? "DAMAGED" : "ok",
                     Text.bytes(store.packBytes()),
                     Text.count(store.chunks()),
                     Text.bytes(store.freeBytes()));
@@ -158,5 +158,10 @@ final class StatusCommand extends ApiCommand {
             text.append('\n').append(clients);
         }
         return text.toString();
+    }
+
+    private static boolean isDamaged(StatusView status, StatusView.Store store) {
+        return status.needs().stream()
+                .anyMatch(n -> n.subject().equals("store of site " + store.site()));
     }
 }

@@ -144,7 +144,7 @@ public final class Protector {
                 && !isOtherSiteHurt.getAsBoolean();
     }
 
-    /** Nothing is shown while a store at the other site has damage that is not mended. */
+    /** Nothing is shown while a store at DR, or at the other site, has damage that is not mended. */
     public void distrustsWhile(BooleanSupplier otherSiteIsHurt) {
         isOtherSiteHurt = otherSiteIsHurt;
     }

@@ -324,10 +324,7 @@ final class NodeServer implements AutoCloseable {
         JobJournal journal = new JobJournal(config.data().resolve("job-logs"));
         JobRunner jobs = own(new JobRunner(log, peers, journal, alarms));
         Protector protector = new Protector(log, peers);
-        protector.distrustsWhile(() -> {
-            Site other = log.state().epoch().site().peer();
-            return !shipping.at(other, watch).damage().isEmpty();
-        });
+        protector.distrustsWhile(() -> shipping.isProtectionHurt(watch));
         CatalogPump pump = new CatalogPump(log::state, peers, CatalogPump.SWEEP);
         Scheduler scheduler = new Scheduler(log::state, clock);
         AtomicReference<Certificates> certificatesRef = new AtomicReference<>();

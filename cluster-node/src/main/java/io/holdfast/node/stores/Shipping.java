@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -248,6 +249,13 @@ public final class Shipping implements AutoCloseable {
                 .flatMap(s -> s.description().stream())
                 .map(SiteDescription::shipping)
                 .reduce(of == site ? report() : ShipReport.NONE, ShipReport::plus);
+    }
+
+    /** Whether a store that DR_PROTECTED speaks of has damage: one at DR, or at the passive site. */
+    public boolean isProtectionHurt(PeerWatch watch) {
+        return Stream.of(Site.DR, log.state().epoch().site().peer())
+                .distinct()
+                .anyMatch(where -> !at(where, watch).damage().isEmpty());
     }
 
     /** Tells others with each {@link #report} what is damaged here, a sentence each. */
