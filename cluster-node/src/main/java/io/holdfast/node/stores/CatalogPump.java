@@ -113,6 +113,9 @@ public final class CatalogPump {
                     level &= carry(there.get(), here.get(), only);
                     continue;
                 }
+                if (here.isPresent()) {
+                    var _ = here.get().status();
+                }
             } catch (Silent | RemoteException | ApiException e) {
                 LOG.debug("Catalog {} is not level: {}", catalog.name(), e.getMessage());
                 if (e instanceof Silent s) {
