@@ -77,7 +77,8 @@ public final class JobBook {
                                         "The agent restarted while job "
                                                 + job
                                                 + " was running; what it sent is kept by the"
-                                                + " storage. Run the job again")
+                                                + " storage. Run the job again; a restore"
+                                                + " with --overwrite changed")
                                 .build());
             } else {
                 Files.deleteIfExists(book.file(job, RUNNING));
