@@ -127,7 +127,9 @@ final class BoundedNegotiator implements ProtocolNegotiator {
         FrameBuffers.Kept kept = new FrameBuffers.Kept();
         return new BoundedNegotiator(
                 InternalProtocolNegotiators.tls(context, null, null),
-                (_, _) -> new AfterHandshake(_ -> new FrameBuffers(agent, kept, false)));
+                (_, http) ->
+                        new AfterHandshake(
+                                _ -> new FrameBuffers(agent, kept, false).ofAnswersOn(http)));
     }
 
     @Override

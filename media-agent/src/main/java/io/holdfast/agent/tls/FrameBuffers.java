@@ -7,8 +7,12 @@ import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
+import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -61,6 +65,7 @@ final class FrameBuffers extends ChannelDuplexHandler {
 
     private final String peer;
     private final Kept kept;
+    private IntPredicate mayHaveHeaders = _ -> true;
     private byte[] header = new byte[HEADER_BYTES];
     private int headerRead;
 
@@ -138,6 +143,28 @@ final class FrameBuffers extends ChannelDuplexHandler {
         this.passing = client ? PREFACE_BYTES : 0;
     }
 
+    /**
+     * Lets each answer on a connection have headers twice: at its beginning and at its end. HTTP/2 allows any number before
+     * an answer, and gRPC adds each to a text that it keeps.
+     *
+     * @return this
+     */
+    FrameBuffers ofAnswersOn(Http2Connection http) {
+        Http2Connection.PropertyKey counted = http.newKey();
+        mayHaveHeaders =
+                id -> {
+                    Http2Stream stream = http.stream(id);
+                    if (stream == null) {
+                        return true; // it has ended, and nothing is kept
+                    }
+                    Integer before = stream.getProperty(counted);
+                    int now = before == null ? 1 : before + 1;
+                    stream.setProperty(counted, now);
+                    return now <= 2;
+                };
+        return this;
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         if (!(message instanceof ByteBuf in)) {
@@ -175,6 +202,11 @@ final class FrameBuffers extends ChannelDuplexHandler {
         }
         if (!mayCome(header[3], length)) {
             end(context, "it sends settings, empty messages and such without end");
+            return;
+        }
+        if (header[3] == HEADERS
+                && !mayHaveHeaders.test(ByteBuffer.wrap(header).getInt(5) & Integer.MAX_VALUE)) {
+            end(context, "it answers one call with headers again and again");
             return;
         }
         byte[] whole = header;

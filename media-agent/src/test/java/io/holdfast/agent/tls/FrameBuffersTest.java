@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2Connection;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -224,5 +225,18 @@ class FrameBuffersTest {
                     .isEqualTo(all);
             assertThat(kept.bytes()).as("seed %d", seed).isZero();
         }
+    }
+
+    @Test
+    void anAnswerHasHeadersTwiceAtMost() throws Exception {
+        DefaultHttp2Connection http = new DefaultHttp2Connection(false);
+        EmbeddedChannel channel =
+                new EmbeddedChannel(new FrameBuffers("thief", kept, false).ofAnswersOn(http));
+        http.local().createStream(0x01010101, true); // the stream of such a frame
+        byte[] headers = frame(1, 4, 100);
+        var _ = pass(channel, headers, headers);
+        assertThat(channel.isOpen()).isTrue();
+        assertThat(pass(channel, headers)).isEmpty();
+        assertThat(channel.isOpen()).isFalse();
     }
 }
