@@ -19,6 +19,7 @@ import java.util.UUID;
  * <tr><td>{@code lock}</td><td>a duration such as {@code P30D}</td><td>absent: none</td></tr>
  * <tr><td>{@code rpo}</td><td>a time such as {@code 3h}</td><td>absent: none</td></tr>
  * <tr><td>{@code rto}</td><td>the same</td><td>absent: none</td></tr>
+ * <tr><td>{@code maxShrink}</td><td>percent, 1 to 100</td><td>absent: 50</td></tr>
  * <tr><td>{@code greenAt}</td><td>{@code local}, {@code dr-log} or {@code dr-data}</td><td>required</td></tr>
  * </table>
  *
@@ -35,6 +36,7 @@ import java.util.UUID;
  *     piece's commit. Zero: not at all. It can be made longer, never shorter
  * @param rpo no more may be lost than what changed in so long: clients are backed up as often as that needs
  * @param rto a client must be restored within that time; restores measure whether it is
+ * @param maxShrink a backup warns, and displaces no good one, when a source has lost more than so many percent of its files
  */
 public record PolicyResource(
         String name,
@@ -44,7 +46,13 @@ public record PolicyResource(
         GreenAt greenAt,
         Duration lock,
         Optional<Duration> rpo,
-        Optional<Duration> rto) {
+        Optional<Duration> rto,
+        int maxShrink) {
+    /** The {@link #maxShrink} of a policy that names none. */
+    public static final int USUAL_SHRINK = 50;
+
+    private static final String MAX_SHRINK = "maxShrink";
+
     /** Key of the retention at local. */
     public static final String RETENTION = "retention";
 
@@ -148,7 +156,8 @@ public record PolicyResource(
                 greenAt,
                 lock,
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                USUAL_SHRINK);
     }
 
     /** Without a lock, too. */
@@ -211,7 +220,17 @@ public record PolicyResource(
                         .map(text -> info.parse(LOCK, text, t -> lock(Map.of(LOCK, t))))
                         .orElse(Duration.ZERO),
                 info.optional(RPO).map(text -> info.parse(RPO, text, TimeSpan::parse)),
-                info.optional(RTO).map(text -> info.parse(RTO, text, TimeSpan::parse)));
+                info.optional(RTO).map(text -> info.parse(RTO, text, TimeSpan::parse)),
+                info.optional(MAX_SHRINK)
+                        .map(text -> info.parse(MAX_SHRINK, text, PolicyResource::percent))
+                        .orElse(USUAL_SHRINK));
+    }
+
+    private static int percent(String text) {
+        if (!text.matches("(100|[1-9][0-9]?)%?")) {
+            throw new FormatException("percentage", text, 0, "1 to 100");
+        }
+        return Integer.parseInt(text.replace("%", ""));
     }
 
     /** The resource of this view. */
@@ -225,6 +244,9 @@ public record PolicyResource(
         }
         rpo.ifPresent(time -> info.put(RPO, TimeSpan.of(time)));
         rto.ifPresent(time -> info.put(RTO, TimeSpan.of(time)));
+        if (maxShrink != USUAL_SHRINK) {
+            info.put(MAX_SHRINK, Integer.toString(maxShrink));
+        }
         if (drMayExpireFirst) {
             info.put(DR_MAY_EXPIRE_FIRST, "true");
         }

@@ -3,11 +3,13 @@ package io.holdfast.node.jobs;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Sizes;
+import io.holdfast.node.record.RecordView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.PolicyResource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -105,7 +107,7 @@ record Shrinkage(String source, How how, long before, long now) {
                     long files = files(j, source).orElseThrow();
                     long bytes =
                             JobPlanner.parts(input(j)).isEmpty() ? j.totals().sourceBytes() : 0;
-                    if (hasShrunk(files, outcome.getFilesTotal())
+                    if (hasShrunk(state, job, files, outcome.getFilesTotal())
                             || outcome.getFilesTotal() == 0 && files > 0) {
                         return Optional.of(
                                 new Shrinkage(source, How.FILES, files, outcome.getFilesTotal()));
@@ -129,13 +131,18 @@ record Shrinkage(String source, How how, long before, long now) {
         if (told < 0 && told != EMPTY) {
             return Optional.of(new Shrinkage(source, How.GONE, had, 0));
         }
-        return !byHand && (told == EMPTY && had > 0 || hasShrunk(had, told))
+        return !byHand && (told == EMPTY && had > 0 || hasShrunk(state, job, had, told))
                 ? Optional.of(new Shrinkage(source, How.FILES, had, Math.max(0, told)))
                 : Optional.empty();
     }
 
-    private static boolean hasShrunk(long before, long files) {
-        return before >= FEWEST && files < before / 2;
+    private static boolean hasShrunk(ClusterState state, JobRecord job, long before, long files) {
+        RecordView record = RecordView.in(state);
+        int percent =
+                record.client(job.client())
+                        .map(client -> record.policy(client).maxShrink())
+                        .orElse(PolicyResource.USUAL_SHRINK);
+        return before >= FEWEST && files < before * (100 - percent) / 100;
     }
 
     /** Whether the agent has warned of it by itself. */

@@ -64,7 +64,12 @@ public enum Kind {
                     "rto",
                     "TIME",
                     "A client must be restored within that time, as in 1h. 'client list' says how long it"
-                            + " takes, as restores have measured it.")),
+                            + " takes, as restores have measured it."),
+            Field.optional(
+                    "maxShrink",
+                    "PERCENT",
+                    "A backup warns, and displaces no good one, when a source of ten files or more has"
+                            + " lost more of them than that. Default: 50.")),
     /** Where backups go. */
     DEVICE(
             Resource.Type.DEVICE,

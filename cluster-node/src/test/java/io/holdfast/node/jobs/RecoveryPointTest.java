@@ -43,7 +43,8 @@ class RecoveryPointTest {
                                         PolicyResource.GreenAt.LOCAL,
                                         Duration.ZERO,
                                         Optional.of(TARGET),
-                                        Optional.empty())
+                                        Optional.empty(),
+                                        PolicyResource.USUAL_SHRINK)
                                 .toResource(new UUID(0x70, 1)));
     }
 

@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -253,5 +254,17 @@ class ShrinkageTest {
         assertThat(Shrinkage.restored(cluster.state(), restore, List.of("/srv/b")))
                 .contains("no other backup");
         assertThat(cluster.state().epoch().site()).isEqualTo(Site.LOCAL);
+    }
+
+    @Test
+    void thePolicySaysHowManyFilesMayGo() {
+        UUID policy = new UUID(0x70, 1);
+        cluster.set(policy, Map.of("maxShrink", "10"));
+        cluster.complete(cluster.backup(TestCluster.CRIT, 1), 200);
+        assertThat(next(2, "incremental", 180)).isEmpty();
+        assertThat(next(3, "incremental", 179)).hasSize(1);
+        cluster.set(policy, Map.of("maxShrink", "100"));
+        assertThat(next(4, "incremental", 1)).isEmpty();
+        assertThat(next(5, "incremental", 0)).as("an empty one always warns").hasSize(1);
     }
 }
