@@ -23,7 +23,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
@@ -31,6 +30,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -248,21 +248,20 @@ final class ClusterClient implements AutoCloseable {
      * Reads what must be the newest from the node that leads the active site. Only without one, another node is asked, and
      * the person is told: its catalog may be behind.
      *
-     * @param patient whether nodes that are busy are waited for, though another one has answered
+     * @param patient whether a leader is waited for as long as a write would wait for one
      */
     <T> T readNewest(boolean patient, Function<NodeApi, T> call) {
         List<Seen> nodes = look(context.nodes());
-        Optional<Seen> leader = nodes.stream().limit(1).filter(Seen::writable).findFirst();
-        List<OperatorContext.Node> busy =
-                nodes.stream().filter(Seen::silent).map(Seen::node).toList();
-        if (patient && leader.isEmpty() && !busy.isEmpty() && nodes.getFirst().answered()) {
-            leader =
-                    look(busy).stream()
-                            .filter(n -> n.writable() && n.epoch() >= nodes.getFirst().epoch())
-                            .findFirst();
+        long began = System.nanoTime();
+        while (patient
+                && !nodes.getFirst().writable()
+                && mayLeadSoon(nodes)
+                && System.nanoTime() - began < SETTLING.toNanos()) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
+            nodes = look(context.nodes());
         }
-        if (leader.isPresent()) {
-            return call.apply(leader.get().api());
+        if (nodes.getFirst().writable()) {
+            return call.apply(nodes.getFirst().api());
         }
         T answer = inTurn(nodes, call);
         notes.accept(BEHIND);
@@ -300,6 +299,19 @@ final class ClusterClient implements AutoCloseable {
                         ExitCode.FAILED, "Interrupted while waiting for the active site.", "");
             }
         }
+    }
+
+    /** Whether, beside a node that answers, one is busy, or of an active site that finds out who leads. */
+    private static boolean mayLeadSoon(List<Seen> nodes) {
+        return nodes.getFirst().answered()
+                && nodes.stream()
+                        .anyMatch(n -> {
+                            HealthView health = n.health();
+                            return health == null
+                                    ? n.silent()
+                                    : health.role().equals("ACTIVE")
+                                            || PASSING.contains(health.role());
+                        });
     }
 
     private static boolean isPassing(ApiException e) {
