@@ -1,12 +1,9 @@
 package io.holdfast.node.init;
 
 import io.holdfast.agent.pki.CertificateAuthority;
-import io.holdfast.agent.pki.Pem;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.Revocations;
 import io.holdfast.chunk.WrongPassphrase;
-import io.holdfast.node.config.NodeConfig;
-import io.holdfast.node.config.RoleFile;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.CronSchedule;
@@ -36,6 +33,7 @@ import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
@@ -136,36 +134,16 @@ public final class ClusterInit {
         List<OperatorContext.Node> contextNodes = new ArrayList<>();
         for (Site site : plan.sites()) {
             for (NodeAddress node : plan.nodes(site)) {
-                Path home = ClusterFiles.node(folder, node.id());
-                Path identity = home.resolve("identity");
-                enrolment.member(PeerIdentity.NODE, node.id(), node.host(), identity);
-                Pem.writeKey(identity.resolve("cluster-key.pem"), clusterKey.getPrivate());
-                ClusterFiles.write(
-                        identity.resolve("cluster-pub.pem"),
-                        ClusterFiles.publicKeyPem(clusterKey.getPublic()));
-                if (node.roles().contains(NodeConfig.STORAGE)) {
-                    enrolment.member(
-                            PeerIdentity.STORAGE,
-                            node.id(),
-                            node.host(),
-                            home.resolve("storage-identity"));
-                    enrolment.member(
-                            PeerIdentity.REHEARSAL,
-                            node.id(),
-                            node.host(),
-                            home.resolve("rehearsal-identity"));
-                }
-                if (site != Site.WITNESS) {
-                    enrolment.issuer(node.id(), home.resolve("issuer"));
-                }
-                ClusterFiles.write(home.resolve("mbr.json"), mbrText);
-                if (site == Site.LOCAL) {
-                    ClusterFiles.write(home.resolve("resources.json"), seed);
-                }
-                ClusterFiles.write(home.resolve("node.yml"), nodeYaml(plan, site, node));
-                ClusterFiles.folder(home.resolve("data"));
-                new RoleFile(firstRole(site), mbr.epoch(), lineage)
-                        .write(home.resolve("data/role.json"));
+                new NodeFolder(
+                                mbr,
+                                clusterKey,
+                                node.id(),
+                                plan.storagePort(site),
+                                plan.device(site))
+                        .write(
+                                ClusterFiles.node(folder, node.id()),
+                                enrolment,
+                                site == Site.LOCAL ? Optional.of(seed) : Optional.empty());
                 if (site != Site.WITNESS) {
                     contextNodes.add(
                             new OperatorContext.Node(
@@ -196,14 +174,6 @@ public final class ClusterInit {
         } catch (WrongPassphrase e) {
             throw new IllegalStateException("The passphrase does not open what it has sealed", e);
         }
-    }
-
-    private static String firstRole(Site site) {
-        return switch (site) {
-            case LOCAL -> "ACTIVE";
-            case DR -> "STANDBY";
-            case WITNESS -> "WITNESS";
-        };
     }
 
     private UUID id() {
@@ -266,69 +236,5 @@ public final class ClusterInit {
         UUID domain = UUID.randomUUID();
         resources.add(DomainSecret.create(DOMAIN_KEY, domain, passphrase, random).toResource(id()));
         return resources;
-    }
-
-    private static String nodeYaml(ClusterPlan plan, Site site, NodeAddress node) {
-        StringBuilder yaml = new StringBuilder();
-        yaml.append("# Written by holdfast init. Every key: NodeConfig, or break one and start.\n")
-                .append("node: ")
-                .append(node.id())
-                .append('\n')
-                .append("site: ")
-                .append(site.word())
-                .append('\n')
-                .append("roles: [")
-                .append(
-                        String.join(
-                                ", ",
-                                NodeConfig.ROLES.stream().filter(node.roles()::contains).toList()))
-                .append("]\n")
-                .append("mbr: mbr.json\n")
-                .append("identity: identity\n");
-        boolean storage = node.roles().contains(NodeConfig.STORAGE);
-        boolean catalog = node.roles().contains(NodeConfig.CATALOG_SERVER);
-        if (storage) {
-            yaml.append("storageIdentity: storage-identity\n")
-                    .append("rehearsalIdentity: rehearsal-identity\n");
-        }
-        if (site != Site.WITNESS) {
-            yaml.append("issuer: issuer\n");
-        }
-        yaml.append("data: data\n");
-        if (site == Site.LOCAL) {
-            yaml.append("seed: resources.json\n");
-        }
-        yaml.append("listen:\n")
-                .append("  host: '")
-                .append(node.host())
-                .append("'\n")
-                .append("  rest: ")
-                .append(node.restPort())
-                .append('\n')
-                .append("  raft: ")
-                .append(node.raftPort())
-                .append('\n')
-                .append("  site: ")
-                .append(node.sitePort())
-                .append('\n');
-        if (catalog) {
-            yaml.append("  catalog: ").append(ClusterPlan.CATALOG).append('\n');
-        }
-        if (storage) {
-            yaml.append("  storage: ")
-                    .append(plan.storagePort(site))
-                    .append('\n')
-                    .append("devices: ['")
-                    .append(plan.device(site))
-                    .append("']\n");
-        }
-        if (catalog) {
-            yaml.append("catalog:\n")
-                    .append("  name: ")
-                    .append(ClusterPlan.catalogName(site))
-                    .append('\n')
-                    .append("  database: sqlite\n");
-        }
-        return yaml.toString();
     }
 }
