@@ -1,9 +1,7 @@
 package io.holdfast.node.server;
 
 import io.holdfast.agent.AlarmKeeper;
-import io.holdfast.agent.FileAccess;
 import io.holdfast.agent.epoch.EpochGuard;
-import io.holdfast.agent.epoch.UnadmittedException;
 import io.holdfast.agent.tls.ChannelCache;
 import io.holdfast.agent.tls.GrpcServerHost;
 import io.holdfast.agent.tls.PeerIdentity;
@@ -12,8 +10,6 @@ import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.folder.FolderChunkStore;
-import io.holdfast.modeswitch.Profile;
-import io.holdfast.modeswitch.SiteConfig;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.client.RestClient;
@@ -21,7 +17,6 @@ import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.OwnStore;
 import io.holdfast.node.config.RoleFile;
-import io.holdfast.node.init.AgentIssuer;
 import io.holdfast.node.jobs.JobJournal;
 import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.jobs.Protector;
@@ -57,7 +52,6 @@ import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.node.view.RecordLog;
 import io.holdfast.replication.raft.RaftEvents;
 import io.holdfast.replication.raft.RaftHost;
-import io.holdfast.replication.raft.RaftSettings;
 import io.holdfast.replication.raft.StorageAdmission;
 import io.holdfast.replication.raft.StorageIncarnation;
 import io.holdfast.replication.site.MachineReport;
@@ -65,16 +59,10 @@ import io.holdfast.replication.site.NodeStatus;
 import io.holdfast.replication.site.SiteAckSender;
 import io.holdfast.replication.site.SiteService;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.Json;
-import io.holdfast.standard.JsonView;
-import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
-import io.holdfast.standard.Resource;
-import io.holdfast.standard.ResourceFormat;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -90,7 +78,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -152,10 +139,11 @@ final class NodeServer implements AutoCloseable {
     private void wire(Consumer<String> fatal) throws IOException, ConfigException {
         InstantSource clock = InstantSource.system();
         Site site = config.site();
-        RoleFile role = role();
+        NodeFiles files = new NodeFiles(config);
+        RoleFile role = files.role();
         OwnStore ownStore = new OwnStore(config);
         ownStore.requirePresent();
-        EpochGuard guard = guard(role);
+        EpochGuard guard = files.guard(role);
         TlsMaterial tls = TlsMaterial.load(config.identity());
         RevocationList revocations = RevocationList.open(config.data().resolve("revocations"), tls);
         this.revocations = revocations;
@@ -222,7 +210,7 @@ final class NodeServer implements AutoCloseable {
                                 raftFolder,
                                 config.listen().at(config.listen().raft()),
                                 tls,
-                                settings(),
+                                files.settings(),
                                 clock,
                                 fatal,
                                 sender,
@@ -368,7 +356,7 @@ final class NodeServer implements AutoCloseable {
                                 pump,
                                 scheduler,
                                 mbrFile::current,
-                                seed(),
+                                files.seed(),
                                 clock));
         Garbage garbage =
                 new Garbage(
@@ -395,7 +383,7 @@ final class NodeServer implements AutoCloseable {
         SiteController controller =
                 own(
                         new SiteController(
-                                machineConfig(mbrFile.current()),
+                                files.machineConfig(mbrFile.current()),
                                 cluster,
                                 config.roleFile(),
                                 guard,
@@ -465,18 +453,18 @@ final class NodeServer implements AutoCloseable {
                 new Rehearsals(
                         config,
                         raft,
-                        settings(),
+                        files.settings(),
                         log,
                         guard,
                         controller,
-                        machineConfig(mbrFile.current()),
+                        files.machineConfig(mbrFile.current()),
                         store,
                         catalog,
                         clock,
                         new SecureRandom());
         rehearsalsRef.set(rehearsals);
         Certificates certificates =
-                own(certificates(tls, storageTls, revocations, log, controller::role, clock));
+                own(files.certificates(tls, storageTls, revocations, log, controller::role, clock));
         certificatesRef.set(certificates);
         metrics.tells(certificates::known);
         var pool = TlsIdentity.pool(tls);
@@ -534,105 +522,8 @@ final class NodeServer implements AutoCloseable {
         own(rehearsals);
     }
 
-    private Certificates certificates(
-            TlsMaterial tls,
-            Optional<TlsMaterial> storageTls,
-            RevocationList revocations,
-            ClusterLog log,
-            Supplier<String> role,
-            InstantSource clock)
-            throws IOException {
-        List<TlsMaterial> others = new ArrayList<>(storageTls.stream().toList());
-        if (config.rehearsalIdentity().isPresent()) {
-            others.add(TlsMaterial.load(config.rehearsalIdentity().get()));
-        }
-        Optional<AgentIssuer> issuer = Optional.empty();
-        if (config.issuer().isPresent()) {
-            issuer =
-                    Optional.of(
-                            AgentIssuer.load(
-                                    config.issuer().get(),
-                                    config.certificates().life(),
-                                    clock,
-                                    new SecureRandom()));
-        }
-        return new Certificates(
-                config, tls, others, issuer, revocations, log::state, log::submit, role, clock);
-    }
-
     private InetSocketAddress address(int port) {
         return new InetSocketAddress(config.listen().host(), port);
-    }
-
-    /** The durable role. A data folder that is closed or not mounted is not lost, and must not be readmitted. */
-    private RoleFile role() throws IOException, ConfigException {
-        Path data = config.data();
-        Optional<String> denied = FileAccess.denied(data);
-        if (denied.isPresent()) {
-            throw new ConfigException(
-                    denied.get()
-                            + "\nNothing is lost: correct the owner, and start the node again.");
-        }
-        Optional<RoleFile> role = RoleFile.read(config.roleFile());
-        if (role.isEmpty()) {
-            String @Nullable [] names = data.toFile().list();
-            throw new UnadmittedException(
-                    """
-                    Node %s has no durable role, and may not act: %s.
-                    If a disk belongs there, mount it, and start the node again. Only if what it held is lost for good, \
-                    admit the node again: holdfast readmit --config %s\
-                    """
-                            .formatted(
-                                    config.node(),
-                                    names == null
-                                            ? "there is no folder " + data
-                                            : names.length == 0
-                                                    ? "its data folder " + data + " is empty"
-                                                    : config.roleFile() + " is missing",
-                                    config.file()));
-        }
-        return role.get();
-    }
-
-    private EpochGuard guard(RoleFile role) throws IOException {
-        Path file = config.data().resolve("promise");
-        boolean used = Files.exists(config.data().resolve("raft"));
-        if (!Files.exists(file) && !used) {
-            return EpochGuard.create(file, role.epoch());
-        }
-        return EpochGuard.open(file);
-    }
-
-    private RaftSettings settings() {
-        RaftSettings base = RaftSettings.LOOPBACK;
-        return new RaftSettings(
-                config.raft().electionMin(),
-                config.raft().electionMax(),
-                base.submitTimeout(),
-                base.snapshotEntries(),
-                base.preservedEntries(),
-                base.segmentBytes(),
-                base.freeSpaceMinBytes());
-    }
-
-    private SiteConfig machineConfig(Mbr mbr) {
-        boolean witness = config.site() == Site.WITNESS;
-        return new SiteConfig(
-                config.site(),
-                config.node(),
-                ids(mbr, witness ? Site.LOCAL : config.site()),
-                ids(mbr, witness ? Site.DR : config.site().peer()),
-                config.replication().degrade().toMillis(),
-                Math.max(1, config.replication().stable().toMillis()),
-                SiteConfig.ATTEMPT_MILLIS,
-                mbr.nodes(Site.WITNESS).stream()
-                        .findFirst()
-                        .map(w -> Profile.p3(w.id()))
-                        .orElseGet(Profile::p2));
-    }
-
-    private static Set<String> ids(Mbr mbr, Site site) {
-        return mbr.nodes(site).stream().map(NodeAddress::id).collect(Collectors.toSet());
     }
 
     /** The leader of a lineage, when it is another node: whom this member acknowledges to. */
@@ -668,16 +559,6 @@ final class NodeServer implements AutoCloseable {
                 ChronoUnit.MICROS.between(Instant.EPOCH, now),
                 disks.look(),
                 certificates == null ? List.of() : certificates.ending());
-    }
-
-    private List<Resource> seed() throws IOException {
-        if (config.seed().isEmpty()) {
-            return List.of();
-        }
-        Json json = Json.parse(Files.readString(config.seed().get()));
-        JsonView view = new JsonView(json, "resources");
-        List<JsonView> items = json instanceof Json.Arr ? view.list() : view.list("resources");
-        return items.stream().map(ResourceFormat::fromJson).toList();
     }
 
     @Override

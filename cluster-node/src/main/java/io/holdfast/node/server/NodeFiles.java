@@ -1,0 +1,152 @@
+package io.holdfast.node.server;
+
+import io.holdfast.agent.FileAccess;
+import io.holdfast.agent.epoch.EpochGuard;
+import io.holdfast.agent.epoch.UnadmittedException;
+import io.holdfast.agent.tls.RevocationList;
+import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.modeswitch.Profile;
+import io.holdfast.modeswitch.SiteConfig;
+import io.holdfast.node.config.ConfigException;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.RoleFile;
+import io.holdfast.node.init.AgentIssuer;
+import io.holdfast.node.record.ClusterLog;
+import io.holdfast.node.service.Certificates;
+import io.holdfast.replication.raft.RaftSettings;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.ResourceFormat;
+import io.holdfast.standard.Site;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Reads what a node starts from: its configuration, and the files which that names. */
+final class NodeFiles {
+
+    private final NodeConfig config;
+
+    NodeFiles(NodeConfig config) {
+        this.config = config;
+    }
+
+    /** The durable role. A data folder that is closed or not mounted is not lost, and must not be readmitted. */
+    RoleFile role() throws IOException, ConfigException {
+        Path data = config.data();
+        Optional<String> denied = FileAccess.denied(data);
+        if (denied.isPresent()) {
+            throw new ConfigException(
+                    denied.get()
+                            + "\nNothing is lost: correct the owner, and start the node again.");
+        }
+        Optional<RoleFile> role = RoleFile.read(config.roleFile());
+        if (role.isEmpty()) {
+            String @Nullable [] names = data.toFile().list();
+            throw new UnadmittedException(
+                    """
+                    Node %s has no durable role, and may not act: %s.
+                    If a disk belongs there, mount it, and start the node again. Only if what it held is lost for good, \
+                    admit the node again: holdfast readmit --config %s\
+                    """
+                            .formatted(
+                                    config.node(),
+                                    names == null
+                                            ? "there is no folder " + data
+                                            : names.length == 0
+                                                    ? "its data folder " + data + " is empty"
+                                                    : config.roleFile() + " is missing",
+                                    config.file()));
+        }
+        return role.get();
+    }
+
+    EpochGuard guard(RoleFile role) throws IOException {
+        Path file = config.data().resolve("promise");
+        boolean used = Files.exists(config.data().resolve("raft"));
+        if (!Files.exists(file) && !used) {
+            return EpochGuard.create(file, role.epoch());
+        }
+        return EpochGuard.open(file);
+    }
+
+    RaftSettings settings() {
+        RaftSettings base = RaftSettings.LOOPBACK;
+        return new RaftSettings(
+                config.raft().electionMin(),
+                config.raft().electionMax(),
+                base.submitTimeout(),
+                base.snapshotEntries(),
+                base.preservedEntries(),
+                base.segmentBytes(),
+                base.freeSpaceMinBytes());
+    }
+
+    SiteConfig machineConfig(Mbr mbr) {
+        boolean witness = config.site() == Site.WITNESS;
+        return new SiteConfig(
+                config.site(),
+                config.node(),
+                ids(mbr, witness ? Site.LOCAL : config.site()),
+                ids(mbr, witness ? Site.DR : config.site().peer()),
+                config.replication().degrade().toMillis(),
+                Math.max(1, config.replication().stable().toMillis()),
+                SiteConfig.ATTEMPT_MILLIS,
+                mbr.nodes(Site.WITNESS).stream()
+                        .findFirst()
+                        .map(w -> Profile.p3(w.id()))
+                        .orElseGet(Profile::p2));
+    }
+
+    private static Set<String> ids(Mbr mbr, Site site) {
+        return mbr.nodes(site).stream().map(NodeAddress::id).collect(Collectors.toSet());
+    }
+
+    List<Resource> seed() throws IOException {
+        if (config.seed().isEmpty()) {
+            return List.of();
+        }
+        Json json = Json.parse(Files.readString(config.seed().get()));
+        JsonView view = new JsonView(json, "resources");
+        List<JsonView> items = json instanceof Json.Arr ? view.list() : view.list("resources");
+        return items.stream().map(ResourceFormat::fromJson).toList();
+    }
+
+    Certificates certificates(
+            TlsMaterial tls,
+            Optional<TlsMaterial> storageTls,
+            RevocationList revocations,
+            ClusterLog log,
+            Supplier<String> role,
+            InstantSource clock)
+            throws IOException {
+        List<TlsMaterial> others = new ArrayList<>(storageTls.stream().toList());
+        if (config.rehearsalIdentity().isPresent()) {
+            others.add(TlsMaterial.load(config.rehearsalIdentity().get()));
+        }
+        Optional<AgentIssuer> issuer = Optional.empty();
+        if (config.issuer().isPresent()) {
+            issuer =
+                    Optional.of(
+                            AgentIssuer.load(
+                                    config.issuer().get(),
+                                    config.certificates().life(),
+                                    clock,
+                                    new SecureRandom()));
+        }
+        return new Certificates(
+                config, tls, others, issuer, revocations, log::state, log::submit, role, clock);
+    }
+}
