@@ -110,10 +110,8 @@ final class FencePhase {
         d.raisePromise(active, "");
         d.epoch = active;
         d.effects.add(new SiteEffect.JoinLineage(active, d.lineage));
-        if (d.config.profile().isP3()) {
-            // Its newest epoch is the promise, though it may have been opened below: no
-            // EpochApplied
-            // will say so.
+        if (d.config.profile().isP3() || !d.lineage.equals(active)) {
+            // The lineage may have been opened below the promise: no EpochApplied will say so.
             d.effects.add(new SiteEffect.OpenAckGate(d.lineage));
         }
         if (d.config.site() == Site.WITNESS) {

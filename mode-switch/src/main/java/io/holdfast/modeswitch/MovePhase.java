@@ -12,6 +12,13 @@ final class MovePhase {
     static void operatorSwitchover(Draft d, SiteEvent.OperatorSwitchover e) {
         if (d.role != SiteRole.ACTIVE) {
             d.refuse("this site is " + d.role + "; run switchover where it is ACTIVE.");
+        } else if (d.config.peerMembers().isEmpty()) {
+            d.refuse("this cluster has one site. Add another: holdfast site add dr --host HOST");
+        } else if (d.config.leaving().isPresent()) {
+            d.refuse(
+                    "site "
+                            + d.config.leaving().get().word()
+                            + " is being removed; wait for that.");
         } else if (!d.config.peerMembers().contains(e.coordinator())) {
             d.refuse(
                     "no node of site "

@@ -25,6 +25,10 @@ final class PromotePhase {
             d.refuse("a witness stores no backup and is never active.");
             return;
         }
+        if (d.config.leaves() && d.rules.has(Rule.LEAVING_STAYS_PASSIVE)) {
+            d.refuse("this site is being removed from the cluster, and takes over no more.");
+            return;
+        }
         switch (d.role) {
             case STANDBY, AWAIT_CONFIRM -> {
                 if (mustForce(d, e, Rule.FORCE_NEEDED) && !e.sights().isEmpty()) {

@@ -97,5 +97,13 @@ enum Rule {
     /** P3: the witness's word counts for the question it was asked. */
     FRESH_AGREEMENT,
     /** P3: the policy auto-failover-requires. */
-    AUTO_REQUIRES
+    AUTO_REQUIRES,
+    /** A new site gets its keys when every other member has it on disk. */
+    KNOWN_BEFORE_JOIN,
+    /** A site goes when every member has on disk that it leaves. */
+    KNOWN_BEFORE_REMOVAL,
+    /** A site that leaves takes over no more, not even by force. */
+    LEAVING_STAYS_PASSIVE,
+    /** A log that is applied again after a start does not bring older members back. */
+    SITES_NEVER_GO_BACK
 }

@@ -158,6 +158,11 @@ public final class SiteAckBook {
         return epoch;
     }
 
+    /** The members of the other site; with none, nothing is ever protected. */
+    public Set<String> otherSite() {
+        return nodes;
+    }
+
     private boolean concerns(String node) {
         return nodes.contains(node) || own.contains(node);
     }

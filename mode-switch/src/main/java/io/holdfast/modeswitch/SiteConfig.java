@@ -2,21 +2,24 @@ package io.holdfast.modeswitch;
 
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Site;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What a member's machine is told once.
+ * What a member's machine is told at its start, and again when a site is added or removed.
  *
  * @param site its own site
  * @param self its member id, {@code node#incarnation}
  * @param ownMembers the admitted members of its own site, itself among them: 1 to 3. For the witness:
  *     those of the local site
- * @param peerMembers the members of the other site, 1 to 3. For the witness: those of the DR site
+ * @param peerMembers the members of the other site, 1 to 3; none while there is one site. For the witness: those of the DR site
  * @param degradeMillis silence of the peer after which SYNC is left, milliseconds
  * @param stableMillis how long CATCHUP must have drawn level before SYNC, milliseconds
  * @param attemptMillis how long a promotion may wait for promises, milliseconds
  * @param profile who decides that a site is lost
+ * @param revision of the MBR that names these members
+ * @param leaving the site that is being removed
  */
 public record SiteConfig(
         Site site,
@@ -26,7 +29,9 @@ public record SiteConfig(
         long degradeMillis,
         long stableMillis,
         long attemptMillis,
-        Profile profile) {
+        Profile profile,
+        long revision,
+        Optional<Site> leaving) {
     /** Silence of 10 s degrades (t_degrade). */
     public static final long DEGRADE_MILLIS = 10_000;
 
@@ -47,7 +52,37 @@ public record SiteConfig(
             throw new FormatException("member", self, 0, "one of " + ownMembers);
         }
         checkSize(ownMembers);
-        checkSize(peerMembers);
+        if (!peerMembers.isEmpty() || site != Site.LOCAL || profile.isP3()) {
+            checkSize(peerMembers);
+        }
+    }
+
+    /** A configuration of a cluster whose sites have never changed. */
+    public SiteConfig(
+            Site site,
+            String self,
+            Set<String> ownMembers,
+            Set<String> peerMembers,
+            long degradeMillis,
+            long stableMillis,
+            long attemptMillis,
+            Profile profile) {
+        this(
+                site,
+                self,
+                ownMembers,
+                peerMembers,
+                degradeMillis,
+                stableMillis,
+                attemptMillis,
+                profile,
+                1,
+                Optional.empty());
+    }
+
+    /** Whether this member's own site is being removed, or has been. */
+    public boolean leaves() {
+        return leaving.equals(Optional.of(site));
     }
 
     /** A configuration of profile P2. */
@@ -87,7 +122,9 @@ public record SiteConfig(
                 degradeMillis,
                 stableMillis,
                 attemptMillis,
-                other);
+                other,
+                revision,
+                leaving);
     }
 
     private static void checkSize(Set<String> members) {

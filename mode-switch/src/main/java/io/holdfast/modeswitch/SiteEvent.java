@@ -157,6 +157,9 @@ public sealed interface SiteEvent {
     /** SiteAck, chunks and catalog have passed the barrier taken when CATCHUP began. */
     record CaughtUp() implements SiteEvent {}
 
+    /** A site is added or removed: the MBR that says so is on this member's disk. */
+    record SitesChanged(SiteConfig config) implements SiteEvent {}
+
     /** Time has passed on a monotonic clock. */
     record Tick(long elapsedMillis) implements SiteEvent {}
 

@@ -103,7 +103,7 @@ package io.holdfast.modeswitch;
  *     already</td></tr>
  * </table>
  *
- * <p>Choices beyond the protocol stand in {@code DESIGN.md}, and each clause in {@link Rule}.
+ * <p>How sites come and go: {@link SiteChanges}. Choices beyond the protocol stand in {@code DESIGN.md}, and each clause in {@link Rule}.
  */
 public final class SiteMachine {
     private SiteMachine() {}
@@ -164,6 +164,7 @@ public final class SiteMachine {
             case SiteEvent.PeerInTime e -> ReplicationPhase.peerInTime(d);
             case SiteEvent.ReplicationCommitted e -> ReplicationPhase.committed(d, e);
             case SiteEvent.CaughtUp e -> ReplicationPhase.caughtUp(d);
+            case SiteEvent.SitesChanged e -> SiteChanges.changed(d, e.config());
             case SiteEvent.Tick e -> tick(d, e.elapsedMillis());
             case SiteEvent.GroupShape e -> StretchedPhase.shape(d, e);
             case SiteEvent.RaftLeading e -> StretchedPhase.leading(d, e);
@@ -184,8 +185,7 @@ public final class SiteMachine {
         switch (d.role) {
             case SEALING, PROMOTING -> PromotePhase.tick(d, elapsedMillis);
             case ACTIVE -> ReplicationPhase.tick(d, elapsedMillis);
-            case AWAIT_CONFIRM ->
-                    d.effects.add(new SiteEffect.AskConfirmation(StartPhase.others(d), d.round));
+            case AWAIT_CONFIRM -> StartPhase.tick(d);
             case STANDBY, DRAINING -> MovePhase.tick(d, elapsedMillis);
             case BOOT, FENCED, RECONCILING, WITNESS -> {}
         }

@@ -13,7 +13,7 @@ import java.util.TreeSet;
  * Everything that a member's machine remembers. Only {@code role}, {@code epoch}, {@code lineage}, {@code
  * promise} and {@code promisedTo} are durable, by the effects that say so; the rest is lost in a crash.
  *
- * @param config what it was told once
+ * @param config who the members are, and the times
  * @param role what it may do
  * @param epoch newest epoch of the lineage that it belongs to
  * @param lineage epoch at which that lineage was opened: in P2 {@code epoch} itself

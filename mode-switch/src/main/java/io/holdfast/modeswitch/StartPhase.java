@@ -110,17 +110,29 @@ final class StartPhase {
                 && asked
                 && e.promise().compareTo(d.promise) <= 0) {
             d.confirmations = Draft.plus(d.confirmations, e.member());
-            if (!confirmed(d)) {
-                return;
-            }
-            if (d.promise.equals(d.epoch)) {
-                resume(d);
-            } else {
-                // One that took too long may have been promised away: nobody is above, so the next.
-                boolean late = d.waitMillis >= d.config.attemptMillis();
-                Epoch next = late ? d.next(d.config.site()) : d.promise;
-                PromotePhase.seal(d, next, ChangeKind.PLANNED);
-            }
+            goOnIfConfirmed(d);
+        }
+    }
+
+    /** Time passes in AWAIT_CONFIRM. The only member of the only site has nobody to ask. */
+    static void tick(Draft d) {
+        d.effects.add(new SiteEffect.AskConfirmation(others(d), d.round));
+        if (others(d).isEmpty()) {
+            goOnIfConfirmed(d);
+        }
+    }
+
+    private static void goOnIfConfirmed(Draft d) {
+        if (!confirmed(d)) {
+            return;
+        }
+        if (d.promise.equals(d.epoch)) {
+            resume(d);
+        } else {
+            // One that took too long may have been promised away: nobody is above, so the next.
+            boolean late = d.waitMillis >= d.config.attemptMillis();
+            Epoch next = late ? d.next(d.config.site()) : d.promise;
+            PromotePhase.seal(d, next, ChangeKind.PLANNED);
         }
     }
 
@@ -132,11 +144,11 @@ final class StartPhase {
             peers += d.config.peerMembers().contains(member) ? 1 : 0;
             own += d.config.ownMembers().contains(member) ? 1 : 0;
         }
-        return peers >= d.config.peerQuorum()
+        return (peers >= d.config.peerQuorum() || d.config.peerMembers().isEmpty())
                 && (own >= d.config.ownQuorum() || !d.rules.has(Rule.CONFIRM_ASKS_OWN));
     }
 
-    static Set<String> others(Draft d) {
+    private static Set<String> others(Draft d) {
         Set<String> others = new TreeSet<>(d.config.ownMembers());
         others.addAll(d.config.peerMembers());
         others.remove(d.config.self());

@@ -219,6 +219,7 @@ final class StretchedPhase {
     private static boolean autoGuards(Draft d) {
         Profile profile = d.config.profile();
         return profile.autoFailover()
+                && d.config.leaving().isEmpty()
                 && d.role == SiteRole.STANDBY
                 && d.group.stretched()
                 && d.group.leading()

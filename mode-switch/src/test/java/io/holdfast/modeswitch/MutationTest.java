@@ -70,6 +70,9 @@ class MutationTest {
                     FORCE_BESIDE_LEADER,
                     FRESH_AGREEMENT ->
                     P3;
+            case KNOWN_BEFORE_JOIN -> SimProfile.SITES;
+            case KNOWN_BEFORE_REMOVAL, LEAVING_STAYS_PASSIVE, SITES_NEVER_GO_BACK ->
+                    SimProfile.SITES_SMALL;
             case BARRIER_BEFORE_HANDOVER,
                     SELF_FENCE,
                     LEASE_WAIT,

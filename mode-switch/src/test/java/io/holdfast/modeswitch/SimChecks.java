@@ -532,6 +532,27 @@ final class SimChecks {
         }
     }
 
+    // ---- sites come and go
+
+    /** While a member at DR may take over, no local one would go on after a start without asking there. */
+    void drIsKnown() {
+        for (SimMember dr : world.members) {
+            for (SimMember m : world.members) {
+                if (dr.site() == Site.DR
+                        && dr.enrolled
+                        && !dr.config.leaves()
+                        && m.config.peerMembers().isEmpty()) {
+                    throw new SimViolation(
+                            "sites: "
+                                    + dr.id
+                                    + " may take over, and "
+                                    + m.id
+                                    + " knows no site dr");
+                }
+            }
+        }
+    }
+
     // ---- automatic failover (3.6)
 
     void automatic(SimMember m, SimLog log) {
@@ -567,6 +588,12 @@ final class SimChecks {
     /** Why nobody is active before an operator says who shall be; empty when some site must be by itself. */
     String operatorIsNeeded() {
         for (SimMember m : world.members) {
+            if (!SimSites.lists(world.members[0], m) && (!m.enrolled || m.config.leaves())) {
+                continue;
+            }
+            if (!m.enrolled && m.site() == Site.DR) {
+                return m.id + " is listed, and has no keys yet";
+            }
             boolean votes =
                     m.log == null
                             || !m.log.group.stretched

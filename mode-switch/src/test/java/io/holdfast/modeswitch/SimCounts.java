@@ -19,6 +19,8 @@ final class SimCounts {
     long switchovers;
     long takenBack;
     long strikes;
+    long sitesAdded;
+    long sitesRemoved;
     long lies;
     long confirmations;
     long fencings;

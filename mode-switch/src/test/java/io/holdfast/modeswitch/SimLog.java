@@ -25,6 +25,8 @@ final class SimLog {
         PREPARE,
         /** It was given up (SwitchAbort). */
         ABORT,
+        /** A revision of the MBR. */
+        SITES,
         /** An EpochChange. */
         EPOCH
     }
@@ -43,6 +45,7 @@ final class SimLog {
         boolean handsOver;
 
         @Nullable ReplicationState replication;
+        SimSites.@Nullable Listed sites;
         boolean ackedProtected;
         boolean ackedUnprotected;
 
@@ -72,6 +75,10 @@ final class SimLog {
         final UUID uuid;
         final int[] voter;
         boolean stretched;
+
+        /** Whose members may lead while it is not stretched. */
+        io.holdfast.standard.Site home;
+
         long terms;
 
         /** Entries up to and with the EpochChange that opened it. */
@@ -79,6 +86,7 @@ final class SimLog {
 
         SimGroup(Epoch fork, int members) {
             this.fork = fork;
+            this.home = fork.site();
             this.uuid = new UUID(0, fork.encoded());
             this.voter = new int[members];
             Arrays.fill(voter, -1);

@@ -11,11 +11,19 @@ import org.jspecify.annotations.Nullable;
 /** A member: its disk, its machine, and its part in Raft. */
 final class SimMember {
     final int index;
-    final SiteConfig config;
+
     final String id;
     final double clockRate;
 
     // ---- on disk
+    SiteConfig config;
+
+    /** Of the MBR that {@link #config} is from. */
+    Epoch configEpoch;
+
+    /** Whether it has keys: without them it never starts. */
+    boolean enrolled = true;
+
     SiteRole diskRole = SiteRole.STANDBY;
     Epoch diskEpoch;
     Epoch diskLineage;
@@ -90,6 +98,7 @@ final class SimMember {
         this.config = config;
         this.id = config.self();
         this.clockRate = clockRate;
+        configEpoch = first;
         diskEpoch = first;
         diskLineage = first;
         diskPromise = first;

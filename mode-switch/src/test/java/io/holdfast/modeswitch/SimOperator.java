@@ -222,7 +222,10 @@ final class SimOperator {
     }
 
     void wipe(SimMember m) {
-        if (m.site() == Site.WITNESS || !m.admitted || world.burnt[m.site().peer().code()]) {
+        if (m.site() == Site.WITNESS
+                || !m.enrolled
+                || !m.admitted
+                || world.burnt[m.site().peer().code()]) {
             return;
         }
         // At most so many at a time that a quorum of each site is whole.
@@ -267,6 +270,9 @@ final class SimOperator {
 
     void switchover(SimMember m) {
         List<String> peers = List.copyOf(m.config.peerMembers());
+        if (peers.isEmpty()) {
+            return;
+        }
         String named = peers.get(world.random(peers.size()));
         world.step(m, switchover(m, standsBy(named) ? named : anyOf(peers)));
     }
@@ -364,7 +370,8 @@ final class SimOperator {
         }
         SiteEvent.OperatorFailover failover = new SiteEvent.OperatorFailover(false, sights(m));
         List<String> peers = List.copyOf(m.config.peerMembers());
-        SiteEvent asked = moves ? switchover(m, peers.get(0)) : failover;
+        SiteEvent asked =
+                moves ? switchover(m, peers.isEmpty() ? "nobody" : peers.get(0)) : failover;
         if (!refused(m, asked, Rules.ALL)) {
             return;
         }

@@ -11,7 +11,11 @@ enum SimProfile {
     /** 2 + 2 + witness. */
     P3(2, true),
     /** 1 + 1 + witness. */
-    P3_SMALL(1, true);
+    P3_SMALL(1, true),
+    /** 3, 3 + 3, 3 + 3 + witness, and back. */
+    SITES(3, true),
+    /** 1, 1 + 1, 1 + 1 + witness, and back. */
+    SITES_SMALL(1, true);
 
     final int size;
     final boolean witness;
@@ -19,6 +23,11 @@ enum SimProfile {
     SimProfile(int size, boolean witness) {
         this.size = size;
         this.witness = witness;
+    }
+
+    /** Whether sites come and go. */
+    boolean changes() {
+        return this == SITES || this == SITES_SMALL;
     }
 
     String word() {
@@ -32,6 +41,8 @@ enum SimProfile {
             }
         }
         throw new IllegalArgumentException(
-                "No profile " + word + "; expected p2, p2-small, p3 or p3-small");
+                "No profile "
+                        + word
+                        + "; expected p2, p2-small, p3, p3-small, sites or sites-small");
     }
 }

@@ -70,12 +70,16 @@ final class SimRaft {
                     && world.now - m.heardLeaderAt > ELECTION_MILLIS
                     && votes(m, log.group)
                     && log.whole()
-                    && (log.group.stretched || log.group.fork.site() == m.site())) {
+                    && (log.group.stretched || log.group.home == m.site() || m.config.leaves())) {
                 elect(m, log);
             }
             return;
         }
         advance(m);
+        if (m.config.leaves()
+                && !log.group.stretched) { // its log was the longest, and nobody can force its site
+            transfer(m, log.group.home);
+        }
         if (!m.leads) {
             return;
         }
@@ -91,8 +95,12 @@ final class SimRaft {
             return;
         }
         for (SimMember o : world.members) {
-            if (o != m) {
-                if (m.ready && world.serves(m) && o.up && world.net.bothWays(m, o)) {
+            if (o != m && SimSites.lists(m, o)) {
+                if (m.ready
+                        && world.sites.hasNewest(m, log)
+                        && world.serves(m)
+                        && o.up
+                        && world.net.bothWays(m, o)) {
                     adopt(m, o, log.group);
                 }
                 if (in(o, log.group)) {
@@ -224,7 +232,7 @@ final class SimRaft {
     /** The shell performs PreferSite: the lead goes to a member of that site that is level. */
     void transfer(SimMember m, io.holdfast.standard.Site site) {
         SimLog log = m.log;
-        if (!m.leads || log == null) {
+        if (!m.leads || log == null || !(log.group.stretched || site == log.group.home)) {
             return;
         }
         for (SimMember o : world.members) {
@@ -408,6 +416,9 @@ final class SimRaft {
     private void apply(SimMember m, SimLog log) {
         while (m.log == log && log.applied < log.commit) {
             Entry entry = log.entries[log.applied++];
+            if (entry.kind == Kind.SITES || entry.kind == Kind.EPOCH) {
+                world.sites.applied(m, log);
+            }
             Epoch epoch = entry.epoch;
             if (entry.kind == Kind.EPOCH
                     && epoch != null
@@ -486,5 +497,33 @@ final class SimRaft {
         group.stretched = true;
         world.trace(m, "stretches %s", group.fork);
         world.shell.tellShape(m);
+    }
+
+    /** The leader's own site votes alone from now on. @return false while Raft could not commit that */
+    boolean shrink(SimMember m) {
+        SimGroup group = log(m).group;
+        int own = 0;
+        int all = 0;
+        for (SimMember o : world.members) {
+            if (votes(o, group)
+                    && (o == m
+                            || (m.matchIncarnation[o.index] == o.incarnation
+                                    && m.match[o.index] >= log(m).commit))) {
+                own += o.site() == m.site() ? 1 : 0;
+                all++;
+            }
+        }
+        if (group.terms != m.leadTerm || own < m.config.ownQuorum() || all < group.majority()) {
+            return false;
+        }
+        for (SimMember o : world.members) {
+            if (o.site() != m.site()) {
+                group.voter[o.index] = -1;
+            }
+        }
+        group.stretched = false;
+        group.home = m.site();
+        world.shell.tellShape(m);
+        return true;
     }
 }

@@ -43,6 +43,7 @@ final class Simulation {
     final SimRaft raft;
     final SimShell shell;
     final SimChecks checks;
+    final SimSites sites;
     final SimOperator operator;
     final SimCounts counts = new SimCounts();
     final SimAgent[] agents = {new SimAgent("agent"), new SimAgent("store")};
@@ -93,6 +94,7 @@ final class Simulation {
         for (SimMember m : members) {
             byId.put(m.id, m);
         }
+        sites = new SimSites(this, decides);
         net = new SimNetwork(this, count);
         raft = new SimRaft(this, count);
         shell = new SimShell(this);
@@ -144,10 +146,13 @@ final class Simulation {
         openers.put(first, "init");
         Entry opening = epochEntry(group, 0, first, ChangeKind.FIRST, "");
         group.seedLength = 1;
-        group.stretched = profile.witness;
+        group.stretched = members[0].config.profile().isP3();
         checks.first(first, opening);
         int passive = 0;
         for (SimMember m : members) {
+            if (!m.enrolled) {
+                continue;
+            }
             SimLog log = new SimLog(group);
             log.append(opening);
             log.durable = 1;
@@ -158,7 +163,7 @@ final class Simulation {
             } else if (m.site() == Site.WITNESS) {
                 m.diskRole = SiteRole.WITNESS;
                 group.voter[m.index] = 0;
-            } else if (profile.witness || (profile.size == 3 && passive++ < 2)) {
+            } else if (group.stretched || (profile.size == 3 && passive++ < 2)) {
                 group.voter[m.index] = 0;
             }
         }
@@ -321,7 +326,11 @@ final class Simulation {
         SimMember leader = active();
         if (leader == null
                 || leader.log == null
-                || leader.state.replication() != ReplicationState.SYNC) {
+                || leader.config.leaving().isPresent()
+                || leader.state.replication()
+                        != (leader.config.peerMembers().isEmpty()
+                                ? ReplicationState.ASYNC
+                                : ReplicationState.SYNC)) {
             return false;
         }
         for (SimMember m : members) {
@@ -332,11 +341,12 @@ final class Simulation {
                             && m.log.applied == leader.log.length
                             && switch (m.state.role()) {
                                 case ACTIVE, STANDBY, WITNESS -> true;
-                                case AWAIT_CONFIRM -> profile.witness && m.site() == leader.site();
+                                case AWAIT_CONFIRM ->
+                                        m.config.profile().isP3() && m.site() == leader.site();
                                 case BOOT, DRAINING, SEALING, PROMOTING, FENCED, RECONCILING ->
                                         false;
                             };
-            if (!rests || (m.site() != leader.site() && serves(m))) {
+            if ((!rests && SimSites.lists(leader, m)) || (m.site() != leader.site() && serves(m))) {
                 return false;
             }
         }
@@ -373,7 +383,7 @@ final class Simulation {
     // ---- members
 
     void boot(SimMember m) {
-        if (m.up || m.downUntil > now) {
+        if (m.up || m.downUntil > now || !m.enrolled) {
             return;
         }
         m.up = true;
@@ -448,7 +458,7 @@ final class Simulation {
         if (!m.running() || m.pausedUntil > now) {
             return false;
         }
-        if (!profile.witness) {
+        if (!m.config.profile().isP3()) {
             return s.mayCommand();
         }
         if (!m.leads && rules.has(Rule.SELF_FENCE)) {
@@ -478,6 +488,7 @@ final class Simulation {
         }
         if (m.running()) {
             shell.tick(m);
+            sites.tick(m);
         } else if (m.up) {
             shell.acknowledge(m);
         }

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * More seeds: {@code ops/bench/simulate}.
  */
 class SimulationTest {
-    /** Over the four profiles. */
+    /** Over the four profiles whose sites stay. */
     private static final int SEEDS = Integer.getInteger("seeds", 20_000);
 
     private static final int FRESH = 200;
@@ -31,9 +31,19 @@ class SimulationTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = {"SITES", "SITES_SMALL"})
+    void sitesComeAndGoInTheMidstOfIt(SimProfile profile) {
+        int seeds = SEEDS / 4;
+        SimCounts all = run(profile, 1, seeds);
+        assertThat(all.sitesAdded).as("sites added").isGreaterThan(seeds / 10);
+        assertThat(all.sitesRemoved).as("sites removed").isGreaterThan(seeds / 10);
+        assertThat(all.promotions).as("promotions").isGreaterThan(seeds / 4);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"P2", "P2_SMALL", "P3", "P3_SMALL"})
     void noSeedBreaksAnInvariant(SimProfile profile) {
-        int seeds = SEEDS / SimProfile.values().length;
+        int seeds = SEEDS / 4;
         SimCounts all = run(profile, 1, seeds);
         assertThat(all.partitions).as("partitions").isGreaterThan(seeds);
         assertThat(all.isolations).as("members cut off").isGreaterThan(seeds);

@@ -6,6 +6,7 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -101,6 +102,16 @@ class StretchedPhaseTest {
                 .expect(SiteRole.AWAIT_CONFIRM, "Ignore")
                 .on(new SiteEvent.RaftMajority(4, 500))
                 .expect(SiteRole.ACTIVE, "StartServices", "CommitReplication");
+    }
+
+    /** The active site's lease ends with a change of Raft's members that DR may not have heard of. */
+    @Test
+    void nobodyTakesOverByItselfWhileTheWitnessLeaves() {
+        SiteConfig leaving =
+                new SiteConfig(
+                        Site.DR, "d1", DRS, LOCALS, 1, 1, 60_000, P3, 2, Optional.of(Site.WITNESS));
+        leads(dr(P3)).tick(15_000).expect(SiteRole.STANDBY, "AskWitness");
+        leads(dr(P3).on(new SiteEvent.SitesChanged(leaving))).tick(15_000).expect(SiteRole.STANDBY);
     }
 
     @Test

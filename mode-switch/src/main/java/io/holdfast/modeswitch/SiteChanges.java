@@ -1,0 +1,71 @@
+package io.holdfast.modeswitch;
+
+import io.holdfast.standard.Epoch;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * How DR and the witness come and go while the cluster works. Each step is a new revision of the MBR in the log,
+ * and waits until nobody is {@link #behind} the one before. Pure. Why so: ADR 0011.
+ *
+ * <table>
+ * <caption>Steps of the active site's leader</caption>
+ * <tr><th>#</th><th>step</th><th>who must have the newest revision on disk before</th></tr>
+ * <tr><td>S1</td><td>the MBR lists the new site</td><td>the members of both sites</td></tr>
+ * <tr><td>S2</td><td>its nodes get keys; they are adopted like nodes with new disks</td><td>all but these</td></tr>
+ * <tr><td>S3</td><td>the MBR says that a site leaves</td><td>the members of both sites</td></tr>
+ * <tr><td>S4</td><td>Raft's group goes on without it; then the MBR does</td><td>the members of both sites</td></tr>
+ * </table>
+ *
+ * <p>Nothing waits for the witness, nor for a DR site that an operator has declared lost and removes.
+ */
+public final class SiteChanges {
+    private SiteChanges() {}
+
+    /**
+     * What a member has just said of itself.
+     *
+     * @param revision of the MBR that its machine works with
+     * @param promise its highest, read after the revision
+     */
+    public record Heard(long revision, Epoch promise) {}
+
+    /**
+     * The members that the next step waits for, sorted.
+     *
+     * @param leader the machine of the member that leads the active site
+     * @param revision the newest in the record
+     * @param heard by member; one that is silent is absent
+     * @param otherSiteToo false while that site is the new one, or is declared lost
+     */
+    public static Set<String> behind(
+            SiteState leader, long revision, Map<String, Heard> heard, boolean otherSiteToo) {
+        SiteConfig config = leader.config();
+        Set<String> behind = new TreeSet<>(config.ownMembers());
+        if (otherSiteToo) {
+            behind.addAll(config.peerMembers());
+        }
+        Heard level = new Heard(revision, leader.epoch());
+        Heard own = new Heard(config.revision(), leader.promise());
+        behind.removeIf(m -> level.equals(m.equals(config.self()) ? own : heard.get(m)));
+        return behind;
+    }
+
+    static void changed(Draft d, SiteConfig next) {
+        SiteConfig before = d.config;
+        // The switch for automatic failover is the record's, and was told before.
+        d.config =
+                next.with(
+                        next.profile()
+                                .auto(
+                                        before.profile().autoFailover(),
+                                        before.profile().requires()));
+        if (before.profile().isP3() != next.profile().isP3()) {
+            d.group = GroupView.NONE; // the shell tells when the group is stretched
+        }
+        if (d.role == SiteRole.ACTIVE && !before.peerMembers().equals(next.peerMembers())) {
+            ReplicationPhase.begin(d);
+        }
+    }
+}
