@@ -206,7 +206,8 @@ public final class AgentMain {
                     GrpcServerHost.builder(tls)
                             .listen(
                                     new InetSocketAddress(
-                                            config.listen().host(), config.listen().requirePort()))
+                                            Listening.host(config.listen().host()),
+                                            config.listen().requirePort()))
                             .service(service)
                             .service(rehearsal, RehearsalService.ROLES)
                             .service(

@@ -8,7 +8,7 @@ import java.util.UUID;
  * at DR follows from the Replication rows).
  *
  * @param name unique among devices
- * @param ip address of the backup media, as in {@code IP:10.10.11.45}; a canonical IP address
+ * @param ip address of the backup media, as in {@code IP:10.10.11.45}; a canonical IP address or a host name
  * @param storage where the media agent that owns it listens, with a port
  * @param location folder under which every client has its own, for example {@code /mtree/backup}
  */
@@ -16,10 +16,7 @@ public record DeviceResource(String name, String ip, Endpoint storage, String lo
     /** Checks every field. */
     public DeviceResource {
         ResourceInfo.require("device name", name);
-        Endpoint address = Endpoint.ofHost(ip);
-        if (!address.isAddress()) {
-            throw new FormatException("device IP", ip, 0, "an IP address");
-        }
+        var _ = Endpoint.ofHost(ip);
         if (storage.port().isEmpty()) {
             throw new FormatException(
                     "device storage", storage.toString(), storage.toString().length(), "a port");

@@ -17,7 +17,7 @@ import java.util.UUID;
  *
  * @param cluster identity of the cluster
  * @param name what people call it
- * @param profile {@code p2-small}, {@code p2}, {@code p3-small} or {@code p3}
+ * @param profile {@code one-site}, {@code p2-small}, {@code p2}, {@code p3-small} or {@code p3}
  * @param sites the server nodes of each site, in order of preference
  * @param resourceDb where the resource DB lives, for example {@code raft:<lineage>}
  * @param defaultCatalog catalog of clients that name none: a catalog resource's name
@@ -25,6 +25,8 @@ import java.util.UUID;
  * @param epoch newest epoch known when this was written
  * @param lineage id of the Raft group that holds MBR and resource DB
  * @param chunking how every store of this cluster cuts
+ * @param revision of {@code sites} and {@code leaving}: 1 at first, one more with each change
+ * @param leaving the site that is being removed: it is still listed, and takes over no more
  */
 public record Mbr(
         UUID cluster,
@@ -36,8 +38,14 @@ public record Mbr(
         String methodRepository,
         Epoch epoch,
         UUID lineage,
-        Chunking chunking) {
-    private static final List<String> PROFILES = List.of("p2-small", "p2", "p3-small", "p3");
+        Chunking chunking,
+        long revision,
+        Optional<Site> leaving) {
+    /** The profile of a cluster that has no DR site. */
+    public static final String ONE_SITE = "one-site";
+
+    private static final List<String> PROFILES =
+            List.of(ONE_SITE, "p2-small", "p2", "p3-small", "p3");
 
     /** Copies the map and checks every field. */
     public Mbr {
@@ -63,7 +71,52 @@ public record Mbr(
         if (epoch.site() == Site.WITNESS) {
             throw new FormatException("MBR epoch", epoch.toString(), 0, "local or dr as owner");
         }
+        if (revision < 1) {
+            throw new FormatException("MBR revision", Long.toString(revision), 0, "1 or more");
+        }
+        if (leaving.filter(site -> site == Site.LOCAL || !copy.containsKey(site)).isPresent()) {
+            throw new FormatException(
+                    "site that leaves", leaving.get().word(), 0, "dr or witness, and listed");
+        }
         sites = Collections.unmodifiableMap(copy);
+    }
+
+    /** The record of a cluster whose sites have never changed. */
+    public Mbr(
+            UUID cluster,
+            String name,
+            String profile,
+            Map<Site, List<NodeAddress>> sites,
+            String resourceDb,
+            String defaultCatalog,
+            String methodRepository,
+            Epoch epoch,
+            UUID lineage,
+            Chunking chunking) {
+        this(
+                cluster,
+                name,
+                profile,
+                sites,
+                resourceDb,
+                defaultCatalog,
+                methodRepository,
+                epoch,
+                lineage,
+                chunking,
+                1,
+                Optional.empty());
+    }
+
+    /** Whether the cluster has this site. */
+    public boolean has(Site site) {
+        return !nodes(site).isEmpty();
+    }
+
+    /** Whether another copy is newer: of a higher epoch, or within one epoch of a higher revision. */
+    public boolean isOlderThan(Mbr other) {
+        int order = epoch.compareTo(other.epoch);
+        return order < 0 || (order == 0 && revision < other.revision);
     }
 
     /** The site that is active in {@link #epoch()}. */
@@ -109,7 +162,7 @@ public record Mbr(
                 .findFirst();
     }
 
-    /** The same record in another epoch and lineage. */
+    /** The same record in another epoch and lineage. A new epoch gives up the removal of a site. */
     public Mbr with(Epoch newEpoch, UUID newLineage) {
         return new Mbr(
                 cluster,
@@ -121,6 +174,40 @@ public record Mbr(
                 methodRepository,
                 newEpoch,
                 newLineage,
-                chunking);
+                chunking,
+                revision,
+                leaving.filter(_ -> newEpoch.equals(epoch)));
+    }
+
+    /** The next revision, in which a site has these nodes; with none, the site is gone. */
+    public Mbr withSite(Site site, List<NodeAddress> nodes) {
+        Map<Site, List<NodeAddress>> next = new EnumMap<>(sites);
+        next.put(site, nodes);
+        next.values().removeIf(List::isEmpty);
+        return revised(next, Optional.empty());
+    }
+
+    /** The next revision, in which a site is being removed. */
+    public Mbr withLeaving(Site site) {
+        return revised(sites, Optional.of(site));
+    }
+
+    private Mbr revised(Map<Site, List<NodeAddress>> next, Optional<Site> leaves) {
+        String layout =
+                (next.containsKey(Site.WITNESS) ? "p3" : "p2")
+                        + (nodes(Site.LOCAL).size() == 1 ? "-small" : "");
+        return new Mbr(
+                cluster,
+                name,
+                next.containsKey(Site.DR) ? layout : ONE_SITE,
+                next,
+                resourceDb,
+                defaultCatalog,
+                methodRepository,
+                epoch,
+                lineage,
+                chunking,
+                revision + 1,
+                leaves);
     }
 }

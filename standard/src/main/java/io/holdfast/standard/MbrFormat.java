@@ -51,7 +51,9 @@ public final class MbrFormat {
                     "methodRepository",
                     "epoch",
                     "lineage",
-                    "chunking");
+                    "chunking",
+                    "revision",
+                    "leaving");
     private static final Set<String> NODE_KEYS =
             Set.of("id", "host", "restPort", "raftPort", "sitePort", "roles");
     private static final Set<String> CHUNKING_KEYS =
@@ -223,8 +225,12 @@ public final class MbrFormat {
                                 site.word(),
                                 Json.array(nodes.stream().map(MbrFormat::node).toList())));
         Chunking chunking = mbr.chunking();
-        return Json.object()
-                .put(VERSION_KEY, VERSION)
+        Json.Builder fields = Json.object();
+        if (mbr.revision() > 1) { // until its sites change, older programs can read the file
+            fields.put("revision", mbr.revision());
+        }
+        mbr.leaving().ifPresent(site -> fields.put("leaving", site.word()));
+        return fields.put(VERSION_KEY, VERSION)
                 .put("cluster", mbr.cluster())
                 .put("name", mbr.name())
                 .put("profile", mbr.profile())
@@ -279,6 +285,11 @@ public final class MbrFormat {
         var epoch = problems.attempt(() -> at(view.get("epoch"), Epoch::parse));
         var lineage = problems.attempt(() -> view.uuid("lineage"));
         var chunking = problems.attempt(() -> chunking(view.get("chunking")));
+        var revision =
+                problems.attempt(
+                        () -> view.optional("revision").map(JsonView::longValue).orElse(1L));
+        var leaving =
+                problems.attempt(() -> view.optional("leaving").map(v -> at(v, Site::ofWord)));
         Map<Site, List<NodeAddress>> sites = new EnumMap<>(Site.class);
         problems.attempt(() -> view.get("sites").entries())
                 .orElse(Map.of())
@@ -294,7 +305,9 @@ public final class MbrFormat {
                 methodRepository.orElseThrow(),
                 epoch.orElseThrow(),
                 lineage.orElseThrow(),
-                chunking.orElseThrow());
+                chunking.orElseThrow(),
+                revision.orElseThrow(),
+                leaving.orElseThrow());
     }
 
     private static JsonView require(JsonView view) {

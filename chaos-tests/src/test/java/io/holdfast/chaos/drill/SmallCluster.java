@@ -51,6 +51,15 @@ final class SmallCluster implements AutoCloseable {
 
     /** The same; {@code before} acts between the making of the cluster and its start. */
     SmallCluster(int network, Before before) throws Exception {
+        this(network, before, true);
+    }
+
+    /** Only the local site runs, and the MBR lists no other one. */
+    static SmallCluster oneSite(int network) throws Exception {
+        return new SmallCluster(network, _ -> {}, false);
+    }
+
+    private SmallCluster(int network, Before before, boolean withDr) throws Exception {
         this.network = network;
         folder = Files.createTempDirectory("holdfast-small-");
         passphrase = folder.resolve("passphrase");
@@ -66,7 +75,7 @@ final class SmallCluster implements AutoCloseable {
         launch = new Launch(processes, cluster);
         holdfast = new Commands(new InProcess(), _ -> {}, cluster);
         try {
-            start(before);
+            start(before, withDr);
         } catch (Exception | AssertionError e) {
             try {
                 close();
@@ -91,13 +100,26 @@ final class SmallCluster implements AutoCloseable {
         void act(Launch launch) throws Exception;
     }
 
-    private void start(Before before) throws Exception {
+    private void start(Before before, boolean withDr) throws Exception {
         Files.writeString(passphrase, "correct horse battery staple\n");
-        holdfast.init(
-                "p2-small", passphrase, "--local", local(44), "--device", local(45), "--dr", dr(4));
+        if (withDr) {
+            holdfast.init(
+                    "p2-small",
+                    passphrase,
+                    "--local",
+                    local(44),
+                    "--device",
+                    local(45),
+                    "--dr",
+                    dr(4));
+        } else {
+            holdfast.init("one-site", passphrase, "--local", local(44));
+        }
         before.act(launch);
         launch.server("l1");
-        launch.server("d1");
+        if (withDr) {
+            launch.server("d1");
+        }
         awaitStatus(s -> s.role().equals("ACTIVE") && s.leader() != null);
         holdfast.addClient(
                 CLIENT,
@@ -109,7 +131,7 @@ final class SmallCluster implements AutoCloseable {
                 "--critical");
         launch.agent("crit-local");
         launch.agent("crit-dr");
-        awaitStatus(s -> s.replication().equals("SYNC"));
+        awaitStatus(s -> s.replication().equals(withDr ? "SYNC" : "NONE"));
     }
 
     StatusView awaitStatus(Predicate<StatusView> wish) throws Exception {

@@ -5,6 +5,7 @@ import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.SitesView;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.rest.TlsIdentity;
@@ -81,7 +82,7 @@ final class ClusterClient implements AutoCloseable {
     private static final String NEXT_WHEN_IT_HANGS =
             "Ask again; look there what it does, and start it anew if it hangs.";
 
-    private final OperatorContext context;
+    private OperatorContext context;
     private final TlsMaterial tls;
     private final HttpClient pool;
     private final Consumer<String> notes;
@@ -198,7 +199,42 @@ final class ClusterClient implements AutoCloseable {
                         .thenComparingLong(Seen::epoch)
                         .thenComparing(Seen::writable)
                         .reversed());
+        seen.stream()
+                .limit(1)
+                .filter(s -> s.writable() || isAhead(s))
+                .map(Seen::health)
+                .filter(Objects::nonNull)
+                .map(HealthView::sites)
+                .filter(Objects::nonNull)
+                .forEach(this::learn);
         return seen;
+    }
+
+    /** Whether a node that does not lead knows more nodes than the context: the leader may be among them. */
+    private boolean isAhead(Seen node) {
+        HealthView health = node.health();
+        return health != null
+                && health.sites() != null
+                && context.with(health.sites()).nodes().containsAll(context.nodes());
+    }
+
+    /** Keeps in the context whom to ask: on the day that local is lost, nobody there tells where DR is. */
+    void learn(SitesView sites) {
+        OperatorContext now = context.with(sites);
+        if (now.equals(context) || now.nodes().isEmpty()) {
+            return;
+        }
+        context = now;
+        try {
+            now.save();
+        } catch (IOException e) {
+            notes.accept(
+                    "The cluster's sites have changed, and "
+                            + now.file()
+                            + " cannot be written ("
+                            + e.getMessage()
+                            + "): with it, a failover may not find site dr.");
+        }
     }
 
     /** Those of which nothing is known yet. */
@@ -331,7 +367,7 @@ final class ClusterClient implements AutoCloseable {
                             + " lists no node of site "
                             + site.word()
                             + ".",
-                    "Give one that does with --context, or name the other site with --site.");
+                    "Give one that does with --context, or name the other site with --site. A cluster of one site has nowhere to fail over to.");
         }
         if (!nodes.get(0).answered()) {
             if (nodes.get(0).silent()) {

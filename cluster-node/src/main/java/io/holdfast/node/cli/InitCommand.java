@@ -29,9 +29,8 @@ import picocli.CommandLine.Spec;
                 "Create a cluster: certificates, MBR, nodes of every site, operator's context.",
         footer = {
             "",
-            "Example: holdfast init /srv/holdfast --name acme --profile p2-small \\",
-            "             --local 10.10.11.44 --device 10.10.11.45 --dr 10.50.4.4 \\",
-            "             --passphrase-file passphrase.txt",
+            "Example: holdfast init /srv/holdfast --name acme --local backup1.acme.example",
+            "Two sites at once: --dr backup2.dr.example; or later: holdfast site add",
             "With a witness: --profile p3-small --witness 10.90.0.9",
             "Without --local and --dr: the loopback addresses of the worked example."
         })
@@ -46,12 +45,11 @@ final class InitCommand implements Callable<Integer> {
 
     @Option(
             names = "--profile",
-            defaultValue = "p2-small",
             description = {
                 "p2-small: one node a site; p2: three. p3-small, p3: one, two, and a witness at a"
                         + " third",
                 "place, which votes and stores no backup; DR then takes over by itself.",
-                "Default: ${DEFAULT-VALUE}."
+                "Default: p2-small; with --local and without --dr: one-site."
             })
     private String profile = "";
 
@@ -123,7 +121,7 @@ final class InitCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print one JSON value on stdout.")
     private boolean json;
 
-    private static void requireHosts(String option, List<String> hosts, String portOption) {
+    static void requireHosts(String option, List<String> hosts, String portOption) {
         for (String host : hosts) {
             if (host.matches("[^:]*:[0-9]+|\\[.*\\]:[0-9]+")) {
                 throw new Problem(
@@ -141,19 +139,20 @@ final class InitCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         boolean example = local.isEmpty();
-        if (example != dr.isEmpty()) {
+        if (example && !dr.isEmpty()) {
             throw new Problem(
                     ExitCode.USAGE,
-                    example
-                            ? "--dr names hosts, and --local does not: site local has none."
-                            : "--local names hosts, and --dr does not: site DR has none.",
+                    "--dr names hosts, and --local does not: site local has none.",
                     "Name both sites' hosts; or neither, for a cluster on this machine alone.");
+        }
+        if (profile.isEmpty()) {
+            profile = !example && dr.isEmpty() ? Mbr.ONE_SITE : "p2-small";
         }
         requireHosts("--local", local, "--storage-port");
         requireHosts("--dr", dr, "--dr-storage-port");
         requireHosts("--witness", witness == null ? List.of() : List.of(witness), "");
         List<String> localHosts = example ? ClusterPlan.exampleHosts(profile, Site.LOCAL) : local;
-        List<String> drHosts = dr.isEmpty() ? ClusterPlan.exampleHosts(profile, Site.DR) : dr;
+        List<String> drHosts = example ? ClusterPlan.exampleHosts(profile, Site.DR) : dr;
         ClusterPlan plan =
                 new ClusterPlan(
                         name,
@@ -163,7 +162,7 @@ final class InitCommand implements Callable<Integer> {
                         storagePort,
                         drStoragePort,
                         device != null ? device : example ? "127.10.11.45" : localHosts.get(0),
-                        drDevice != null ? drDevice : drHosts.get(0),
+                        drDevice != null ? drDevice : drHosts.isEmpty() ? "" : drHosts.get(0),
                         cron,
                         witness != null
                                 ? Optional.of(witness)
@@ -200,6 +199,10 @@ final class InitCommand implements Callable<Integer> {
             }
         }
         text.append(table);
+        if (!mbr.has(Site.DR)) {
+            text.append(
+                    "\nWith one site, backups are UNPROTECTED. Later: holdfast site add dr --host HOST\n");
+        }
         text.append("\nThen: export HOLDFAST_CONTEXT=").append(context);
         text.append("\nTake away:    ").append(ClusterFiles.rootAuthority(folder));
         text.append(", to a safe place, and delete it here. It makes a new issuer when ");

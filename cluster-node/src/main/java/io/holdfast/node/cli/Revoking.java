@@ -39,18 +39,19 @@ final class Revoking {
                         + " will be refused by every node, storage and agent, for ever: revocations"
                         + " are not taken back.",
                 output);
-        String signed =
-                Revocation.sign(cluster.identity(), subjects, InstantSource.system()).text();
-        Saved<ResourceView> saved =
-                cluster.write(api ->
-                        api.revoke(
-                                new CertificateApi.Revoke(
-                                        signed,
-                                        cluster.context().operator(),
-                                        confirmation.reason())));
+        Saved<ResourceView> saved = revoke(cluster, subjects, confirmation.reason());
         output.saved(
                 saved, what + " is revoked. To let it in again, with new keys: " + next + "\n");
         return ExitCode.DONE;
+    }
+
+    /** Signs and revokes. */
+    static Saved<ResourceView> revoke(ClusterClient cluster, List<String> subjects, String reason) {
+        String signed =
+                Revocation.sign(cluster.identity(), subjects, InstantSource.system()).text();
+        return cluster.write(api ->
+                api.revoke(
+                        new CertificateApi.Revoke(signed, cluster.context().operator(), reason)));
     }
 
     /** What the record says is revoked. */

@@ -1,20 +1,177 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.agent.pki.Pem;
 import io.holdfast.node.api.GcView;
+import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
+import io.holdfast.node.api.SiteApi;
+import io.holdfast.node.api.SitesView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.init.NodeEnrolment;
+import io.holdfast.node.init.NodeFolder;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** What can be said of a site. */
 @Command(
         name = "site",
-        description = "A site that is lost for good.",
-        subcommands = {SiteCommand.Abandon.class},
-        footer = {"", "Example: holdfast site abandon local --reason 'burnt down'"})
+        description = "Add the DR site or a witness, remove one, or declare a site lost.",
+        subcommands = {SiteCommand.Add.class, SiteCommand.Remove.class, SiteCommand.Abandon.class},
+        footer = {"", "Example: holdfast site add dr --host backup2.dr.example"})
 final class SiteCommand {
+    private static Saved<Mbr> change(ClusterClient cluster, Site site, List<String> hosts) {
+        Saved<String> saved =
+                cluster.write(api -> api.changeSite(new SiteApi.SiteChange(site.word(), hosts)));
+        Mbr mbr = MbrFormat.fromJson(Json.parse(saved.result()));
+        cluster.learn(SitesView.of(mbr));
+        return saved.with(mbr);
+    }
+
+    /** Adds DR or the witness. */
+    @Command(
+            name = "add",
+            description = {
+                "Add the DR site, or a witness to two sites, while backups go on, and print what to run there.",
+                "DR receives all that was backed up before. With a witness, DR takes over by itself."
+            },
+            footer = {
+                "",
+                "Example: holdfast site add dr --host backup2.dr.example",
+                "         holdfast site add witness --host w.example"
+            })
+    static final class Add extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "SITE", description = "dr or witness.")
+        private String site = "";
+
+        @Option(
+                names = "--host",
+                required = true,
+                split = ",",
+                paramLabel = "HOST",
+                description =
+                        "Name or address by which all machines reach it. For dr as many as site local has; the first serves catalog and storage.")
+        private List<String> hosts = List.of();
+
+        @Mixin private Members members = new Members();
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws IOException {
+            Site added = Site.ofWord(site);
+            InitCommand.requireHosts("--host", hosts, "");
+            if (hosts.isEmpty()) {
+                throw new Problem(
+                        ExitCode.USAGE, "--host names no host.", "See: holdfast site add --help");
+            }
+            List<String> names = hosts.stream().map(h -> Endpoint.ofHost(h).host()).toList();
+            Path dir = members.clusterDir(cluster.context().clusterDir());
+            NodeEnrolment enrolment =
+                    new NodeEnrolment(
+                            members.open(dir), Revoking.known(cluster), InstantSource.system());
+            Path first = ClusterFiles.node(dir, "l1").resolve("identity");
+            KeyPair clusterKey =
+                    new KeyPair(
+                            ClusterFiles.publicKey(first.resolve("cluster-pub.pem")),
+                            Pem.readKey(first.resolve("cluster-key.pem")));
+            int port =
+                    DeviceResource.of(
+                                    cluster.read(api -> api.resources(Resource.Type.DEVICE.word()))
+                                            .getFirst()
+                                            .toResource())
+                            .storage()
+                            .requirePort();
+            Saved<Mbr> saved = change(cluster, added, names);
+            StringBuilder text =
+                    new StringBuilder(
+                            "Site "
+                                    + added.word()
+                                    + " is added. Bring each folder to its machine, and start it there:\n");
+            for (NodeAddress node : saved.result().nodes(added)) {
+                Path home = ClusterFiles.node(dir, node.id());
+                if (Files.exists(home)) {
+                    Files.move(
+                            home,
+                            home.resolveSibling(
+                                    node.id() + ".before-" + System.currentTimeMillis()));
+                }
+                Path config =
+                        new NodeFolder(saved.result(), clusterKey, node.id(), port, node.host())
+                                .write(home, enrolment, Optional.empty());
+                text.append("  holdfast server --config ").append(config).append('\n');
+            }
+            output.saved(saved.with(SitesView.of(saved.result())), text.toString());
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Removes DR or the witness. */
+    @Command(
+            name = "remove",
+            description = {
+                "Remove the witness, or then the DR site, while backups go on. Its nodes are revoked; nothing on their disks is deleted.",
+                "A witness need not answer. A DR site that is lost is declared so first: holdfast site abandon dr."
+            },
+            footer = {
+                "",
+                "Example: holdfast site remove witness --reason 'moves to another place'"
+            })
+    static final class Remove extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "SITE", description = "witness or dr.")
+        private String site = "";
+
+        @Mixin private Confirmation confirmation = new Confirmation();
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            Site removed = Site.ofWord(site);
+            List<String> nodes =
+                    cluster.read(NodeApi::status).members().stream()
+                            .filter(m -> m.site().equals(removed.word()))
+                            .map(StatusView.Member::node)
+                            .toList();
+            if (!nodes.isEmpty() && removed != Site.LOCAL) {
+                confirmation.require(
+                        cluster.context().name(),
+                        removed == Site.WITNESS
+                                ? "Without a witness DR takes over by command only."
+                                : "Without site dr every backup is UNPROTECTED; of a lost one, what it alone kept ends.",
+                        output);
+            }
+            Saved<Mbr> saved = change(cluster, removed, List.of());
+            Revoking.revoke(
+                    cluster,
+                    nodes.stream().flatMap(n -> NodeEnrolment.subjects(n).stream()).toList(),
+                    "site removed: " + confirmation.reason());
+            StringBuilder text =
+                    new StringBuilder(
+                            "Site "
+                                    + removed.word()
+                                    + " is removed, and its certificates are revoked. Stop it there:\n");
+            nodes.forEach(
+                    n -> text.append("  systemctl disable --now holdfast-server@" + n + "\n"));
+            output.saved(saved.with(SitesView.of(saved.result())), text.toString());
+            return ExitCode.DONE;
+        }
+    }
+
     /** Declares a site lost. */
     @Command(
             name = "abandon",

@@ -3,6 +3,7 @@ package io.holdfast.node.config;
 import io.holdfast.agent.FileAccess;
 import io.holdfast.agent.storage.StorageLimits;
 import io.holdfast.node.config.ConfigException.Problem;
+import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Site;
 import java.io.IOException;
@@ -117,8 +118,8 @@ final class NodeConfigReader {
                         top.list(
                                 "devices",
                                 storage,
-                                "a list of the IP addresses that this storage owns",
-                                NodeConfigReader::isAddress));
+                                "a list of the IP addresses or host names that this storage owns",
+                                NodeConfigReader::isHost));
         if (!storage && top.has("devices")) {
             top.problem("devices", "needs the role storage");
         }
@@ -198,23 +199,12 @@ final class NodeConfigReader {
     }
 
     private static boolean isHost(String text) {
-        return HOST.matcher(text).matches() && !text.equals("0.0.0.0") && !text.equals("::");
-    }
-
-    private static boolean isAddress(String text) {
-        if (text.indexOf(':') >= 0) {
-            return HOST.matcher(text).matches();
-        }
-        String[] parts = text.split("\\.", -1);
-        if (parts.length != 4) {
+        try {
+            var _ = Endpoint.ofHost(text);
+        } catch (FormatException e) {
             return false;
         }
-        for (String part : parts) {
-            if (!part.matches("0|[1-9][0-9]{0,2}") || Integer.parseInt(part) > 255) {
-                return false;
-            }
-        }
-        return true;
+        return HOST.matcher(text).matches() && !text.equals("0.0.0.0") && !text.equals("::");
     }
 
     private Optional<Path> path(

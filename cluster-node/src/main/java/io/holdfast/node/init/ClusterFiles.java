@@ -13,6 +13,7 @@ import java.security.KeyFactory;
 import java.security.PublicKey;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.Base64;
+import java.util.List;
 import java.util.stream.Stream;
 
 /** Where the files of a cluster's folder lie, and how they are written. */
@@ -123,5 +124,21 @@ public final class ClusterFiles {
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(file + " is not an EC public key in PEM: " + e.getMessage(), e);
         }
+    }
+
+    /** A public key in PEM: Ed25519 or EC. */
+    public static PublicKey publicKey(Path file) throws IOException {
+        String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+        String body = text.replaceAll("-----[A-Z ]+-----", "").replaceAll("\\s", "");
+        for (String algorithm : List.of("Ed25519", "EC")) {
+            try {
+                return KeyFactory.getInstance(algorithm)
+                        .generatePublic(new X509EncodedKeySpec(Base64.getDecoder().decode(body)));
+            } catch (GeneralSecurityException | IllegalArgumentException e) {
+                // It may be of the next kind.
+            }
+        }
+        throw new IOException(
+                "The cluster's public key " + file + " is damaged; copy it from another node");
     }
 }

@@ -189,7 +189,8 @@ public final class ClusterInit {
                                 plan.storage(Site.LOCAL),
                                 LOCATION)
                         .toResource(id()));
-        for (Site site : List.of(Site.LOCAL, Site.DR)) {
+        boolean hasDr = !plan.dr().isEmpty();
+        for (Site site : hasDr ? List.of(Site.LOCAL, Site.DR) : List.of(Site.LOCAL)) {
             resources.add(
                     new CatalogResource(
                                     ClusterPlan.catalogName(site),
@@ -197,17 +198,19 @@ public final class ClusterInit {
                                     site == Site.DR)
                             .toResource(id()));
         }
-        resources.add(
-                new ReplicationResource(plan.storage(Site.LOCAL), plan.storage(Site.DR))
-                        .toResource(id()));
-        resources.add(
-                new ReplicationResource(
-                                Endpoint.ofHost(plan.localDevice()),
-                                Endpoint.ofHost(plan.drDevice()))
-                        .toResource(id()));
-        resources.add(
-                new ReplicationResource(plan.catalog(Site.LOCAL), plan.catalog(Site.DR))
-                        .toResource(id()));
+        if (hasDr) {
+            resources.add(
+                    new ReplicationResource(plan.storage(Site.LOCAL), plan.storage(Site.DR))
+                            .toResource(id()));
+            resources.add(
+                    new ReplicationResource(
+                                    Endpoint.ofHost(plan.localDevice()),
+                                    Endpoint.ofHost(plan.drDevice()))
+                            .toResource(id()));
+            resources.add(
+                    new ReplicationResource(plan.catalog(Site.LOCAL), plan.catalog(Site.DR))
+                            .toResource(id()));
+        }
         resources.add(
                 new ScheduleResource(
                                 "nightly",

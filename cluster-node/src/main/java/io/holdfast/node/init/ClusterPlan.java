@@ -3,6 +3,7 @@ package io.holdfast.node.init;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ import java.util.stream.Stream;
  *
  * @param name what people call the cluster
  * @param profile {@code p2-small}: one node a site; {@code p2}: three; {@code p3-small} and {@code p3}:
- *     one and two, and a witness at a third place
+ *     one and two, and a witness at a third place; {@code one-site}: one or three, and no DR site yet
  * @param local hosts of the local site, in order
  * @param dr hosts of the DR site, in order
  * @param localStoragePort of the storage media agent on the first local host
@@ -59,12 +60,14 @@ public record ClusterPlan(
             throw new FormatException(
                     "cluster name", name, 0, "letters, digits, '.', '_' and '-', at most 63");
         }
-        Integer nodes = NODES.get(profile);
+        boolean alone = profile.equals(Mbr.ONE_SITE);
+        Integer nodes = alone ? Integer.valueOf(local.size() == 1 ? 1 : 3) : NODES.get(profile);
         if (nodes == null) {
-            throw new FormatException("profile", profile, 0, "p2-small, p2, p3-small or p3");
+            throw new FormatException(
+                    "profile", profile, 0, "one-site, p2-small, p2, p3-small or p3");
         }
         requireCount(profile, "local", local, nodes);
-        requireCount(profile, "dr", dr, nodes);
+        requireCount(profile, "dr", dr, alone ? 0 : nodes);
         if (isP3(profile) != witness.isPresent()) {
             throw new FormatException(
                     "--witness",
@@ -136,6 +139,9 @@ public record ClusterPlan(
         if (site == Site.WITNESS) {
             return isP3(profile) ? three : List.of();
         }
+        if (site == Site.DR && profile.equals(Mbr.ONE_SITE)) {
+            return List.of();
+        }
         return three.subList(0, NODES.getOrDefault(profile, 1));
     }
 
@@ -175,8 +181,13 @@ public record ClusterPlan(
 
     /** The nodes of a site as the MBR lists them: {@code l1}, {@code l2}, ..., {@code d1}, ... or {@code w1}. */
     public List<NodeAddress> nodes(Site site) {
+        return nodes(site, hosts(site));
+    }
+
+    /** The same for a site that is added later. */
+    public static List<NodeAddress> nodes(Site site, List<String> hosts) {
         List<NodeAddress> nodes = new ArrayList<>();
-        for (String host : hosts(site)) {
+        for (String host : hosts) {
             nodes.add(
                     new NodeAddress(
                             site.word().charAt(0) + Integer.toString(nodes.size() + 1),

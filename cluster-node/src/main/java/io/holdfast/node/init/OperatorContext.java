@@ -1,13 +1,17 @@
 package io.holdfast.node.init;
 
+import io.holdfast.agent.DurableFile;
+import io.holdfast.node.api.SitesView;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Site;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -45,6 +49,32 @@ public record OperatorContext(
     /** The nodes of a site. */
     public List<Node> nodes(Site site) {
         return nodes.stream().filter(n -> n.site() == site).toList();
+    }
+
+    /** The same with the nodes that a cluster has now, but for its witness. */
+    public OperatorContext with(SitesView sites) {
+        List<Node> now =
+                sites.nodes().stream()
+                        .map(n -> new Node(n.id(), Site.ofWord(n.site()), Endpoint.parse(n.rest())))
+                        .filter(n -> n.site() != Site.WITNESS)
+                        .toList();
+        return new OperatorContext(file, cluster, name, operator, identity, clusterDir, now);
+    }
+
+    /** Writes it to its file, whole or not at all. */
+    public void save() throws IOException {
+        JsonView old = Json.parse(Files.readString(file)).view();
+        String text =
+                print(
+                        cluster,
+                        name,
+                        operator,
+                        old.string("identity"),
+                        old.string("clusterDir"),
+                        nodes);
+        UserPrincipal owner = Files.getOwner(file);
+        DurableFile.write(file, text.getBytes(StandardCharsets.UTF_8));
+        Files.setOwner(file, owner); // also after a command under sudo
     }
 
     /** The file's text; paths are written as they are. */

@@ -53,6 +53,9 @@ public final class Protector {
         // Every record in that state stands at or before this index.
         long index = log.appliedIndex();
         marks.settle(log.lineage(), state, index, log.protectedIndex());
+        if (state.hasOneSite()) {
+            return 0;
+        }
         List<JobRecord> waiting = state.unprotectedPieces().stream().limit(PIECES_A_ROUND).toList();
         if (waiting.isEmpty()) {
             return 0;
@@ -77,7 +80,12 @@ public final class Protector {
                             log.submit(
                                     new Command.ProtectedMark(job.id()),
                                     UUID.nameUUIDFromBytes(
-                                            ("protected/" + job.epoch() + "/" + job.id())
+                                            ("protected/"
+                                                            + lookup.mbr().revision()
+                                                            + "/"
+                                                            + job.epoch()
+                                                            + "/"
+                                                            + job.id())
                                                     .getBytes(StandardCharsets.UTF_8)));
                     marks.written(job.id(), written.index());
                     marked++;
@@ -135,7 +143,9 @@ public final class Protector {
 
     /** As {@link #isShown(JobRecord)}, also for one that the record has forgotten since. */
     public boolean isShown(ClusterState state, UUID job) {
-        return state.job(job).map(JobRecord::isProtected).orElseGet(() -> state.isForgotten(job))
+        return state.job(job)
+                        .map(JobRecord::isProtected)
+                        .orElseGet(() -> state.hasFilledDr() && state.isForgotten(job))
                 && isShown(job);
     }
 

@@ -96,8 +96,9 @@ public record RecoveryPoint(
                                     new History(
                                             target,
                                             client.view().sourcePath(),
-                                            lookup.policy(client).greenAt()
-                                                    == PolicyResource.GreenAt.DR_DATA)));
+                                            !lookup.state().hasOneSite()
+                                                    && lookup.policy(client).greenAt()
+                                                            == PolicyResource.GreenAt.DR_DATA)));
         }
         if (histories.isEmpty()) {
             return Map.of();

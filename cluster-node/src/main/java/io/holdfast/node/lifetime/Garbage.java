@@ -431,7 +431,7 @@ public final class Garbage {
                     asked.get(i).isEverywhere()
                             && held.stream().noneMatch(h -> h.get(at))
                             && lifetimes.isBuried(Site.LOCAL, piece)
-                            && lifetimes.isBuried(Site.DR, piece);
+                            && (lookup.state().hasOneSite() || lifetimes.isBuried(Site.DR, piece));
             if (!absent) {
                 absentSince.remove(piece);
             } else if (now - absentSince.computeIfAbsent(piece, _ -> now) > grace) {

@@ -2,6 +2,7 @@ package io.holdfast.node.record;
 
 import io.holdfast.agent.DurableFile;
 import io.holdfast.agent.pki.Pem;
+import io.holdfast.node.init.ClusterFiles;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
@@ -10,16 +11,11 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.PrivateKey;
-import java.security.PublicKey;
-import java.security.spec.X509EncodedKeySpec;
 import java.time.Duration;
-import java.util.Base64;
-import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +34,7 @@ public final class MbrFile implements AutoCloseable {
     private final Duration retry;
     private volatile Mbr current;
     private Mbr written;
+    private Consumer<Mbr> onDisk = _ -> {};
     private @Nullable Thread retrying;
     private boolean closed;
 
@@ -85,7 +82,9 @@ public final class MbrFile implements AutoCloseable {
                                 + cluster
                                 + ". Copy the file from another node of the same cluster");
             }
-            Mbr mbr = MbrFormat.parse(text, publicKey(identity.resolve("cluster-pub.pem")));
+            Mbr mbr =
+                    MbrFormat.parse(
+                            text, ClusterFiles.publicKey(identity.resolve("cluster-pub.pem")));
             return new MbrFile(file, Pem.readKey(identity.resolve("cluster-key.pem")), retry, mbr);
         } catch (FormatException | CharacterCodingException e) {
             throw new IOException(
@@ -98,28 +97,24 @@ public final class MbrFile implements AutoCloseable {
         }
     }
 
-    /** A public key in PEM: Ed25519 or EC. */
-    private static PublicKey publicKey(Path file) throws IOException {
-        String text = Files.readString(file, StandardCharsets.ISO_8859_1);
-        String body = text.replaceAll("-----[A-Z ]+-----", "").replaceAll("\\s", "");
-        for (String algorithm : List.of("Ed25519", "EC")) {
-            try {
-                return KeyFactory.getInstance(algorithm)
-                        .generatePublic(new X509EncodedKeySpec(Base64.getDecoder().decode(body)));
-            } catch (GeneralSecurityException | IllegalArgumentException e) {
-                LOG.trace("{} holds no {} key", file, algorithm, e);
-            }
-        }
-        throw new IOException(
-                "The cluster's public key " + file + " is damaged; copy it from another node");
-    }
-
     public Mbr current() {
         return current;
     }
 
-    /** Takes a changed record over; its file follows, now or when it can be written again. */
+    /** Who is told of the record that is on disk: now, and after each change. */
+    public synchronized void whenWritten(Consumer<Mbr> told) {
+        onDisk = told;
+        told.accept(written);
+    }
+
+    /**
+     * Takes a changed record over; its file follows, now or when it can be written again. An older one is passed over:
+     * a log is applied again from its beginning, and the sites of that time must not come back.
+     */
     public synchronized void update(Mbr next) {
+        if (next.isOlderThan(current)) {
+            return;
+        }
         current = next;
         if (!write() && retrying == null) {
             retrying = Thread.ofVirtual().name("mbr-retry").start(this::retry);
@@ -147,6 +142,7 @@ public final class MbrFile implements AutoCloseable {
             return false;
         }
         written = current;
+        onDisk.accept(written);
         return true;
     }
 

@@ -58,7 +58,7 @@ public final class RecordView {
                 overrides.put(move.storage(), move.servedAt());
                 devices().stream()
                         .filter(d -> d.storage().equals(move.storage()))
-                        .flatMap(d -> Endpoint.ofAddress(d.ip()).stream())
+                        .map(d -> Endpoint.ofHost(d.ip()))
                         .forEach(ip -> overrides.put(ip, move.servedAt()));
             }
         }
@@ -280,7 +280,7 @@ public final class RecordView {
      * or when that site was declared lost.
      */
     public Optional<Site> keeper(UUID piece) {
-        return state.keeper(piece).filter(site -> !state.isAbandoned(site));
+        return state.keeper(piece).filter(site -> !state.isAbandoned(site) && !state.hasOneSite());
     }
 
     /** How an identifier that reads a piece is dialled: where its storage is served, or where it is kept. */

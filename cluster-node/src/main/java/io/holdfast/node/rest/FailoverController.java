@@ -8,6 +8,7 @@ import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
+import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StorageView;
 import io.holdfast.node.api.SwitchoverView;
@@ -129,6 +130,15 @@ class FailoverController {
                         PeerFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""));
         return Calls.as(request, () -> api.reconcileSign(complete));
+    }
+
+    /** Adds or removes a site. */
+    @Post("/sites")
+    Saved<String> changeSite(HttpRequest<?> request, @Body SiteApi.SiteChange body) {
+        SiteApi.SiteChange complete =
+                new SiteApi.SiteChange(
+                        Calls.required("site", body.site()), Calls.required("hosts", body.hosts()));
+        return Calls.as(request, () -> api.changeSite(complete));
     }
 
     /** The storages, and which site's stores their jobs use. */

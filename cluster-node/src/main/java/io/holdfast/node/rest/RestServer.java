@@ -1,6 +1,7 @@
 package io.holdfast.node.rest;
 
 import io.holdfast.agent.Alarms;
+import io.holdfast.agent.Listening;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.config.NodeConfig;
@@ -64,7 +65,7 @@ public final class RestServer implements AutoCloseable {
     public static RestServer start(NodeConfig config, TlsMaterial tls, NodeApi api, Alarms alarms)
             throws IOException {
         return start(
-                config.listen().host(),
+                Listening.host(config.listen().host()),
                 config.listen().rest(),
                 tls,
                 api,

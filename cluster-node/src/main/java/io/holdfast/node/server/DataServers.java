@@ -1,6 +1,7 @@
 package io.holdfast.node.server;
 
 import io.holdfast.agent.Alarms;
+import io.holdfast.agent.Listening;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.storage.CollectorService;
 import io.holdfast.agent.storage.StorageClient;
@@ -216,7 +217,7 @@ final class DataServers {
     }
 
     private InetSocketAddress address(int port) {
-        return new InetSocketAddress(config.listen().host(), port);
+        return new InetSocketAddress(Listening.host(config.listen().host()), port);
     }
 
     private <T extends AutoCloseable> T own(T part) {

@@ -93,6 +93,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     private Tempo tempo = new Tempo(System::nanoTime);
     private Runnable garbage = () -> {};
     private Runnable successors = () -> {};
+    private Runnable removal = () -> {};
     private @Nullable Epoch allowed;
     private @Nullable ProtectionWatch protection;
     private volatile BooleanSupplier commands = () -> true;
@@ -161,6 +162,11 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
         garbage = round;
     }
 
+    /** What takes a site that leaves out of the cluster; set before anything begins. */
+    void removesSites(Runnable round) {
+        removal = round;
+    }
+
     /** What opens the successors of checkpointed jobs; set before anything begins. */
     void takesUp(Runnable round) {
         successors = round;
@@ -201,7 +207,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
             return;
         }
         ProtectionWatch old = protection;
-        if (old != null && !old.book().epoch().equals(epoch)) {
+        if (old != null && (!old.book().epoch().equals(epoch) || isOfOtherSites(old))) {
             old.close();
             protection = null;
         }
@@ -292,7 +298,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
                         }));
         loop("protector", FAST, protector::round);
         loop("catalog-pump", FAST, this::levelCatalogs);
-        loop("adoption", SLOW, membership::adopt);
+        loop("adoption", SLOW, this::followSites);
         loop("storages", SLOW, this::tellStoragesApart);
         loop("drain", Duration.ofSeconds(1), this::takeBackDrain);
         loop("scheduler", Duration.ofSeconds(1), Duration.ofSeconds(5), scheduler::round);
@@ -402,6 +408,24 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     }
 
     // ---------------------------------------------------------------- members
+
+    /** Keeps the book of acknowledgements and Raft's group as the MBR says. */
+    private void followSites() {
+        synchronized (this) {
+            ProtectionWatch current = protection;
+            if (current != null && isOfOtherSites(current)) {
+                leaderReady(log.lineage(), raft.term(log.lineage()));
+            }
+        }
+        removal.run();
+        if (log.state().mbr().filter(m -> m.revision() != mbr.get().revision()).isEmpty()) {
+            membership.adopt();
+        }
+    }
+
+    private boolean isOfOtherSites(ProtectionWatch watch) {
+        return !watch.book().otherSite().equals(ids(mbr.get(), site.peer()));
+    }
 
     /**
      * A node has acknowledged with two storages, so one is lost, and only an entry written after that can

@@ -107,7 +107,9 @@ final class NodeFiles {
                 mbr.nodes(Site.WITNESS).stream()
                         .findFirst()
                         .map(w -> Profile.p3(w.id()))
-                        .orElseGet(Profile::p2));
+                        .orElseGet(Profile::p2),
+                mbr.revision(),
+                mbr.leaving());
     }
 
     private static Set<String> ids(Mbr mbr, Site site) {

@@ -1,6 +1,7 @@
 package io.holdfast.node.server;
 
 import io.holdfast.agent.AlarmKeeper;
+import io.holdfast.agent.Listening;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.tls.ChannelCache;
 import io.holdfast.agent.tls.GrpcServerHost;
@@ -10,6 +11,7 @@ import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.client.RestClient;
@@ -43,6 +45,7 @@ import io.holdfast.node.site.PeerWatch;
 import io.holdfast.node.site.SiteActions;
 import io.holdfast.node.site.SiteController;
 import io.holdfast.node.site.SiteOperations;
+import io.holdfast.node.site.SiteRoster;
 import io.holdfast.node.site.StateFollower;
 import io.holdfast.node.stores.CatalogPump;
 import io.holdfast.node.stores.DiskWatch;
@@ -59,6 +62,7 @@ import io.holdfast.replication.site.NodeStatus;
 import io.holdfast.replication.site.SiteAckSender;
 import io.holdfast.replication.site.SiteService;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
 import java.io.IOException;
@@ -467,6 +471,8 @@ final class NodeServer implements AutoCloseable {
                 own(files.certificates(tls, storageTls, revocations, log, controller::role, clock));
         certificatesRef.set(certificates);
         metrics.tells(certificates::known);
+        SiteRoster roster = new SiteRoster(raft, log, watch, controller::state);
+        services.removesSites(roster::finishRemoval);
         var pool = TlsIdentity.pool(tls);
         NodeService api =
                 new NodeService(
@@ -482,6 +488,7 @@ final class NodeServer implements AutoCloseable {
                         metrics,
                         rehearsals,
                         garbage,
+                        roster,
                         certificates,
                         endpoint -> RestClient.of(pool, new TlsIdentity(tls), endpoint).api(),
                         clock,
@@ -489,7 +496,9 @@ final class NodeServer implements AutoCloseable {
         scheduler.startsWith(api::startScheduled);
         services.takesUp(new Successors(log, jobs, api::requireGreenIsPossible)::round);
         scheduler.rehearsesWith(api::rehearse);
-        events.to(new StateFollower(log::lineage, controller::post, mbrFile::update));
+        Consumer<Mbr> ifListed =
+                next -> next.node(config.node()).ifPresent(_ -> mbrFile.update(next));
+        events.to(new StateFollower(log::lineage, controller::post, ifListed));
         events.to(controller.tempo());
         services.restsBy(controller.tempo());
         events.to(services);
@@ -514,6 +523,8 @@ final class NodeServer implements AutoCloseable {
                                 Set.of(PeerIdentity.NODE))
                         .start());
         controller.start(role);
+        mbrFile.whenWritten(
+                next -> controller.post(new SiteEvent.SitesChanged(files.machineConfig(next))));
         group.start(controller.tempo());
         shipping.start(controller);
         care.ifPresent(StoreCare::start);
@@ -523,7 +534,7 @@ final class NodeServer implements AutoCloseable {
     }
 
     private InetSocketAddress address(int port) {
-        return new InetSocketAddress(config.listen().host(), port);
+        return new InetSocketAddress(Listening.host(config.listen().host()), port);
     }
 
     /** The leader of a lineage, when it is another node: whom this member acknowledges to. */
@@ -550,7 +561,8 @@ final class NodeServer implements AutoCloseable {
                 watch.lastContactMicros().orElse(0L),
                 VERSION,
                 shipping.report(),
-                machine);
+                machine,
+                controller == null ? 0 : controller.state().config().revision());
     }
 
     private static MachineReport machine(

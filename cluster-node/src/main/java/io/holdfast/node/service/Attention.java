@@ -87,6 +87,9 @@ public final class Attention {
     List<Need> needs() {
         ClusterState state = log.state();
         long now = micros(clock.instant());
+        if (controller.state().config().leaves()) {
+            return Needs.of(List.of(new Fact.Leaving(site, true)), now);
+        }
         List<Fact> facts = new ArrayList<>();
         sites(facts, state);
         for (Site where : List.of(Site.LOCAL, Site.DR)) {
@@ -124,7 +127,7 @@ public final class Attention {
 
     private void sites(List<Fact> facts, ClusterState state) {
         SiteRole role = controller.state().role();
-        if (role == SiteRole.AWAIT_CONFIRM && !isActiveElsewhere()) {
+        if (role == SiteRole.AWAIT_CONFIRM && mbr.get().has(Site.DR) && !isActiveElsewhere()) {
             facts.add(
                     new Fact.Waits(
                             site,
@@ -143,7 +146,10 @@ public final class Attention {
                                             state.autoFailover()
                                                     && !mbr.get().nodes(Site.WITNESS).isEmpty())));
         }
-        if (controller.state().mayCommand() && state.repl().mode() != ReplState.Mode.SYNC) {
+        mbr.get().leaving().ifPresent(leaves -> facts.add(new Fact.Leaving(leaves, false)));
+        if (controller.state().mayCommand()
+                && mbr.get().has(Site.DR)
+                && state.repl().mode() != ReplState.Mode.SYNC) {
             RpoAtRisk risk = acks.atRisk();
             facts.add(
                     new Fact.AtRisk(

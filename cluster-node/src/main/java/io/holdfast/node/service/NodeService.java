@@ -47,6 +47,7 @@ import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
 import io.holdfast.node.rehearsal.Rehearsals;
 import io.holdfast.node.site.SiteController;
+import io.holdfast.node.site.SiteRoster;
 import io.holdfast.node.stores.StorageMoves;
 import io.holdfast.node.view.SiteReturn;
 import io.holdfast.node.view.Views;
@@ -90,6 +91,7 @@ public final class NodeService implements NodeApi {
     private final StorageMoves storages;
     private final Verifications verifications;
     private final Garbage garbage;
+    private final SiteRoster roster;
     private final Certificates certificates;
     private final ResourceService resources;
     private final PieceService pieces;
@@ -111,6 +113,7 @@ public final class NodeService implements NodeApi {
             Metrics metrics,
             Rehearsals rehearsals,
             Garbage garbage,
+            SiteRoster roster,
             Certificates certificates,
             Function<Endpoint, NodeApi> nodes,
             InstantSource clock,
@@ -126,6 +129,7 @@ public final class NodeService implements NodeApi {
         this.storages = new StorageMoves(log, peers);
         this.verifications = new Verifications(log, peers);
         this.garbage = garbage;
+        this.roster = roster;
         this.certificates = certificates;
         this.resources = new ResourceService(log, garbage, this::hasPieces, clock);
         this.pieces = new PieceService(this::lookup, peers, protector, status);
@@ -316,6 +320,12 @@ public final class NodeService implements NodeApi {
     @Override
     public FailoverView failover(Requests.Failover request) {
         return site.failover(request);
+    }
+
+    @Override
+    public Saved<String> changeSite(SiteChange request) {
+        return serving.saveAnyway(
+                leader -> leader.changeSite(request), () -> roster.change(request));
     }
 
     @Override

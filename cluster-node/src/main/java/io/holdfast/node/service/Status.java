@@ -9,6 +9,7 @@ import io.holdfast.node.api.Level;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.RpoAtRisk;
+import io.holdfast.node.api.SitesView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.jobs.Checkpoints;
 import io.holdfast.node.jobs.Protector;
@@ -352,6 +353,10 @@ public final class Status {
     /** What needs nobody, and is not as on every day. */
     private static List<String> notes(ClusterState state) {
         List<String> notes = new ArrayList<>();
+        if (state.hasOneSite()) {
+            notes.add(
+                    "UNPROTECTED: this cluster has one site, and its backups are lost with it. Next: holdfast site add dr --host HOST");
+        }
         state.abandoned()
                 .ifPresent(a ->
                         notes.add(
@@ -376,7 +381,14 @@ public final class Status {
         checks.put("shipping", shipping.text());
         boolean writable = c.serves() && log.state().isSeeded();
         return new HealthView(
-                "UP", self, site.word(), c.role(), c.epoch().toString(), writable, checks);
+                "UP",
+                self,
+                site.word(),
+                c.role(),
+                c.epoch().toString(),
+                writable,
+                checks,
+                mbr.get().revision() > 1 ? SitesView.of(mbr.get()) : null);
     }
 
     // ---------------------------------------------------------------- reconcile

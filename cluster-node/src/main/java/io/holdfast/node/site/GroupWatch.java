@@ -13,6 +13,7 @@ import io.holdfast.replication.state.EpochRecord;
 import io.holdfast.replication.state.ReplState;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Site;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -109,6 +110,11 @@ public final class GroupWatch implements RaftEvents, AutoCloseable {
             // A group that has just been stretched: the lease runs before the machine counts by it.
             confirm();
         }
+        try {
+            raft.listenIfDemoted(log.lineage());
+        } catch (IOException e) {
+            LOG.error("This node has no vote any more, and does not listen yet", e);
+        }
         look();
     }
 
@@ -124,7 +130,10 @@ public final class GroupWatch implements RaftEvents, AutoCloseable {
             term = 0;
         }
         boolean open = raft.isOpen(now);
-        boolean wide = open && isStretched(mbr.get(), raft.members(now));
+        boolean wide =
+                open
+                        && known.get().config().profile().isP3()
+                        && isStretched(mbr.get(), raft.members(now));
         if (stretched == null || wide != stretched) {
             stretched = wide;
             machine.accept(new SiteEvent.GroupShape(wide));

@@ -115,7 +115,8 @@ public final class Membership {
                     description.isPresent()
                             && now.stream()
                                     .anyMatch(m ->
-                                            m.nodeId().equals(peer.node().id())
+                                            m.voter()
+                                                    && m.nodeId().equals(peer.node().id())
                                                     && m.incarnation()
                                                             .equals(
                                                                     description

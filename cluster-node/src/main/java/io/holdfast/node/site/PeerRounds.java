@@ -1,5 +1,6 @@
 package io.holdfast.node.site;
 
+import io.holdfast.modeswitch.SiteConfig;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.record.ClusterRecord;
@@ -104,10 +105,11 @@ final class PeerRounds implements Runnable {
                 && SETTLED.contains(controller.role())
                 && record.isSeeded()
                 && record.epoch().equals(controller.epoch())
-                && record.repl().mode() == ReplState.Mode.SYNC
+                && (record.hasOneSite()
+                        || record.repl().mode() == ReplState.Mode.SYNC
+                                && record.unprotectedPieces().isEmpty())
                 && record.draining().isEmpty()
                 && record.openJobs().isEmpty()
-                && record.unprotectedPieces().isEmpty()
                 && peers.stream()
                         .allMatch(p ->
                                 p.reachable() && p.description().filter(this::isLevel).isPresent());
@@ -145,13 +147,11 @@ final class PeerRounds implements Runnable {
                                 controller.lineageEpoch(
                                         id, promise.compareTo(epoch) > 0 ? promise : epoch))
                         .orElse(epoch);
+        SiteConfig config = controller.state().config();
+        // Only beside a witness, which may be gone since, has a lineage more than one epoch.
+        boolean shared = config.profile().isP3() || config.revision() > 1;
         controller.post(
                 new SiteEvent.PeerReport(
-                        peer.node(),
-                        promise,
-                        role,
-                        epoch,
-                        controller.state().config().profile().isP3() ? lineage : epoch,
-                        round));
+                        peer.node(), promise, role, epoch, shared ? lineage : epoch, round));
     }
 }

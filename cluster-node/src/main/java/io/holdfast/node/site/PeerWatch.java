@@ -180,16 +180,12 @@ public final class PeerWatch implements SitePorts.Sightings {
     /** What is known of the other nodes of a site. */
     @Override
     public List<Seen> of(Site which) {
-        return all().stream().filter(s -> siteOf(s.node()) == which).toList();
+        return all().stream().filter(s -> mbr.get().nodes(which).contains(s.node())).toList();
     }
 
     /** The site whose contact matters: the other one; for the witness the local one. */
     public static Site across(Site site) {
         return site == Site.WITNESS ? Site.LOCAL : site.peer();
-    }
-
-    private Site siteOf(NodeAddress node) {
-        return mbr.get().siteOf(node.id()).orElseThrow();
     }
 
     /** When the other site was heard last, epoch microseconds; empty for never. */

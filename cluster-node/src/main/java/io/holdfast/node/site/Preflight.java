@@ -120,6 +120,9 @@ final class Preflight {
                             + ": only a node whose own address stands there may take over. Correct"
                             + " the node's configuration, or the MBR");
         }
+        if (state.config().leaves()) {
+            return Optional.of("This site is removed from the cluster, and takes over no more");
+        }
         if (!log.state().isSeeded()) {
             return Optional.of(
                     "This node has never received the cluster's record: there is nothing to take"

@@ -208,7 +208,7 @@ public final class SiteController implements AutoCloseable {
     }
 
     private boolean leaseRuns() {
-        long left = config.profile().leaseMillis() * 1_000_000;
+        long left = state.config().profile().leaseMillis() * 1_000_000;
         return System.nanoTime() - majorityAt.get() < left;
     }
 
@@ -419,14 +419,14 @@ public final class SiteController implements AutoCloseable {
             }
             case SiteEffect.CommitEpochChange(
                             Epoch epoch,
-                            Epoch parent,
+                            Epoch _,
                             ChangeKind kind,
                             String coordinator) ->
                     attempt(
                             "epoch change",
                             epoch,
                             () -> {
-                                commitEpochChange(epoch, parent, kind, coordinator);
+                                commitEpochChange(epoch, kind, coordinator);
                                 post(new SiteEvent.EpochChangeCommitted(epoch));
                             });
             case SiteEffect.StartServices(Epoch epoch) -> {
@@ -610,21 +610,21 @@ public final class SiteController implements AutoCloseable {
         }
     }
 
-    private void commitEpochChange(Epoch epoch, Epoch parent, ChangeKind kind, String coordinator)
+    private void commitEpochChange(Epoch epoch, ChangeKind kind, String coordinator)
             throws IOException, InterruptedException {
         if (state.role() == SiteRole.DRAINING) {
-            handOver(epoch, parent, kind, coordinator);
+            handOver(epoch, kind, coordinator);
         } else {
             operations.promote(epoch, kind);
         }
     }
 
     /** Again and again while it is wanted: every own member has promised, so nobody else goes on. */
-    private void handOver(Epoch epoch, Epoch parent, ChangeKind kind, String coordinator)
+    private void handOver(Epoch epoch, ChangeKind kind, String coordinator)
             throws InterruptedException {
         while (!closed && attempts(epoch)) {
             try {
-                operations.handOver(epoch, parent, kind, coordinator);
+                operations.handOver(epoch, kind, coordinator);
                 return;
             } catch (IOException e) {
                 LOG.info("The handover to {} goes on: {}", epoch, e.getMessage());

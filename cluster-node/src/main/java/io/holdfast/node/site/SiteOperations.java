@@ -164,9 +164,6 @@ public final class SiteOperations {
                 Views.suspended(lookup, site));
     }
 
-    /** Whose word it is that the other site is lost, and why it still holds. */
-    record GivenUp(String who, String why) {}
-
     /**
      * Called now and then. After a restart the other site's nodes confirm that this one is still active; where that
      * site was given up, nobody is there to do so, and this one goes on by that word: by a failover, in a new
@@ -176,7 +173,7 @@ public final class SiteOperations {
         SiteState state = controller().state();
         boolean waits =
                 state.role() == SiteRole.AWAIT_CONFIRM && !state.group().stretched() && log.leads();
-        Optional<GivenUp> word = waits ? givenUp(log.state(), site) : Optional.empty();
+        Optional<GivenUp> word = waits ? GivenUp.of(log.state(), site) : Optional.empty();
         if (word.isEmpty()) {
             aloneSince = 0;
             return;
@@ -199,21 +196,6 @@ public final class SiteOperations {
                         }
                     });
         }
-    }
-
-    /** Declared lost, or lost to a failover and never level since: what was done here stands nowhere else. */
-    static Optional<GivenUp> givenUp(ClusterState state, Site own) {
-        String other = "site " + own.peer().word();
-        if (state.isAbandoned(own.peer())) {
-            return state.abandoned().map(a -> new GivenUp(a.who(), other + " was declared lost"));
-        }
-        if (state.forcedMicros() == 0 || state.epoch().site() != own) {
-            return Optional.empty();
-        }
-        Command.EpochChange taken = state.epochs().getLast().change();
-        return Optional.of(
-                new GivenUp(
-                        taken.operator(), other + " was given up, and has not been level since"));
     }
 
     private ApiException refusal(String message) {
@@ -650,7 +632,7 @@ public final class SiteOperations {
     }
 
     /** The last write of the drained lineage; returns once the other site has it. */
-    void handOver(Epoch epoch, Epoch parent, ChangeKind kind, String coordinator)
+    void handOver(Epoch epoch, ChangeKind kind, String coordinator)
             throws IOException, InterruptedException {
         RunningMove now = current();
         Written written =
@@ -658,7 +640,7 @@ public final class SiteOperations {
                         new Command.EpochChange(
                                 epoch,
                                 controller().lineageOf(epoch),
-                                Optional.of(controller().lineageOf(parent)),
+                                Optional.of(log.lineage()),
                                 0,
                                 log.appliedIndex(),
                                 ByteString.EMPTY,
@@ -685,7 +667,7 @@ public final class SiteOperations {
                 new Command.EpochChange(
                         epoch,
                         controller().lineageOf(epoch),
-                        Optional.of(controller().lineageOf(parent)),
+                        Optional.of(log.lineage()),
                         0,
                         log.appliedIndex(),
                         ByteString.EMPTY,

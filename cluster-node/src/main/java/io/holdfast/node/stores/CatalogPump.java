@@ -115,6 +115,10 @@ public final class CatalogPump {
                 }
                 if (here.isPresent()) {
                     var _ = here.get().status();
+                    if (lookup.state().hasOneSite()) {
+                        remember(lookup.state(), catalog, here.get());
+                        continue;
+                    }
                 }
             } catch (Silent | RemoteException | ApiException e) {
                 LOG.debug("Catalog {} is not level: {}", catalog.name(), e.getMessage());

@@ -62,8 +62,12 @@ final class CatalogSweep {
             throws RemoteException {
         for (Seen one : databases) {
             UUID origin = one.status().database();
+            // With one site nobody reads the outbox: a database that comes later gets a copy.
             long applied =
-                    others.stream().mapToLong(o -> appliedBy(o.status(), origin)).min().orElse(0);
+                    others.stream()
+                            .mapToLong(o -> appliedBy(o.status(), origin))
+                            .min()
+                            .orElse(one.status().lastSeq());
             sweep(one.client(), applied, found);
         }
     }

@@ -125,6 +125,11 @@ public final class Shipping implements AutoCloseable {
     /** Points the shipper at the peer that the resource DB names now, and lets it run or pause. */
     private synchronized void follow(SiteController controller) {
         Optional<Endpoint> wanted = peerStorage();
+        if (!mbr.get().has(Site.DR)) {
+            stop();
+            peer = null;
+            return;
+        }
         if (wanted.isPresent() && !wanted.get().equals(peer) && !closed) {
             stop();
             TlsMaterial identity = java.util.Objects.requireNonNull(tls, "storage identity");
@@ -233,7 +238,10 @@ public final class Shipping implements AutoCloseable {
                                         + s.lagBytes()
                                         + " bytes behind"
                                         + (s.lastError().isEmpty() ? "" : ": " + s.lastError()))
-                .orElse(store.isPresent() ? "no peer is known yet" : "ok");
+                .orElse(
+                        store.isPresent() && mbr.get().has(Site.DR)
+                                ? "no peer is known yet"
+                                : "ok");
     }
 
     /** What the other site's store lacked when it was reached, and what is damaged in this one. */
@@ -267,7 +275,10 @@ public final class Shipping implements AutoCloseable {
     void fetch(List<ChunkId> ids, Mender.Sink sink) throws IOException {
         Shipper now = shipper;
         if (now == null) {
-            throw new IOException("the other site's store is not known yet");
+            throw new IOException(
+                    mbr.get().has(Site.DR)
+                            ? "the other site's store is not known yet"
+                            : "this cluster has no other site");
         }
         now.fetch(ids, sink);
     }

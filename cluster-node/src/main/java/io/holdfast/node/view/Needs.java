@@ -104,6 +104,9 @@ public final class Needs {
         /** A site that has to take over what the other one did without it. */
         record Fenced(Site site, String epoch, Site active) implements Fact {}
 
+        /** A site that is being removed; {@code own}: that of the node which tells it. */
+        record Leaving(Site site, boolean own) implements Fact {}
+
         /** A step that this node does not get done, in words. */
         record Stuck(String node, String problem) implements Fact {}
 
@@ -251,6 +254,7 @@ public final class Needs {
             switch (fact) {
                 case Fact.Waits f -> needs.add(waits(f));
                 case Fact.ActiveSilent f -> activeSilent(f, nowMicros).ifPresent(needs::add);
+                case Fact.Leaving f -> needs.add(leaving(f));
                 case Fact.AtRisk f -> needs.add(atRisk(f));
                 case Fact.Fenced f ->
                         needs.add(
@@ -383,6 +387,20 @@ public final class Needs {
                                                 + " the same)"
                                         : ""),
                         "holdfast failover"));
+    }
+
+    private static Need leaving(Fact.Leaving f) {
+        String site = f.site().word();
+        return new Need(
+                "site-leaves",
+                "site " + site,
+                "Site "
+                        + site
+                        + " is being removed"
+                        + (f.own()
+                                ? ", or has been: this node does not know how the cluster stands"
+                                : ""),
+                "holdfast site remove " + site);
     }
 
     private static Need atRisk(Fact.AtRisk f) {

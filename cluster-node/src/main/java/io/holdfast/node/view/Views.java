@@ -162,8 +162,11 @@ public final class Views {
                 away);
     }
 
-    /** The level at which a client's backups are green; where nobody can say it, the highest. */
+    /** The level at which a client's backups are green; where nobody can say it, the highest; with one site, the only one. */
     public static PolicyResource.GreenAt greenAt(RecordView lookup, UUID client) {
+        if (lookup.state().hasOneSite()) {
+            return PolicyResource.GreenAt.LOCAL;
+        }
         try {
             return lookup.client(client)
                     .map(c -> lookup.policy(c).greenAt())

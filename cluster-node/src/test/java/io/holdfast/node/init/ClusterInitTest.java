@@ -240,7 +240,7 @@ class ClusterInitTest {
                         List.of("127.50.4.4"),
                         6543,
                         3456,
-                        "not-an-ip.example",
+                        "no host",
                         "127.50.4.4",
                         "0 1 * * *");
         assertThatThrownBy(() -> init().create(folder, bad, "ada", "correct horse".toCharArray()))

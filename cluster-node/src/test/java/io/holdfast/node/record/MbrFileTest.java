@@ -15,8 +15,10 @@ import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -120,7 +122,23 @@ class MbrFileTest {
         }
     }
 
-    /** A change back to what stands on disk needs no write, and ends the attempts. */
+    @Test
+    void aLogThatIsAppliedAgainBringsNoOlderSitesBack() throws Exception {
+        Files.writeString(file, MbrFormat.print(FIRST, cluster("EC").getPrivate()));
+        Mbr leaving = FIRST.withLeaving(Site.DR);
+        List<Mbr> told = new ArrayList<>();
+        try (MbrFile mbr = open()) {
+            mbr.update(leaving);
+        }
+        try (MbrFile mbr = open()) {
+            mbr.whenWritten(told::add);
+            mbr.update(FIRST);
+            mbr.update(NEXT);
+            mbr.update(leaving);
+        }
+        assertThat(told).containsExactly(leaving, NEXT);
+    }
+
     @Test
     void theNewestChangeIsWhatIsTriedAgain() throws Exception {
         KeyPair pair = cluster("Ed25519");
@@ -129,9 +147,7 @@ class MbrFileTest {
         Mbr last = FIRST.with(new Epoch(3, Site.LOCAL), new UUID(0x11, 3));
         try (MbrFile mbr = open()) {
             mbr.update(NEXT);
-            mbr.update(FIRST);
-            assertThat(mbr.isWritten()).isTrue();
-            mbr.update(NEXT);
+            assertThat(mbr.isWritten()).isFalse();
             mbr.update(last);
             Files.delete(obstacle);
             awaitWritten(mbr);

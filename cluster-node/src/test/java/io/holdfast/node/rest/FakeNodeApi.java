@@ -211,7 +211,8 @@ public final class FakeNodeApi implements NodeApi {
     public HealthView health() {
         asked.add("health");
         busy.run();
-        return new HealthView("UP", node, "local", role, "1.local", writable, Map.of("raft", "ok"));
+        return new HealthView(
+                "UP", node, "local", role, "1.local", writable, Map.of("raft", "ok"), null);
     }
 
     @Override
@@ -855,6 +856,11 @@ public final class FakeNodeApi implements NodeApi {
                                                         "kept for P30D, until then",
                                                         89,
                                                         89))))));
+    }
+
+    @Override
+    public Saved<String> changeSite(SiteChange request) {
+        return save("site " + request.site() + " " + request.hosts(), "{}");
     }
 
     @Override

@@ -92,7 +92,8 @@ class LeaderServicesTest {
                 0,
                 "test",
                 ShipReport.NONE,
-                MachineReport.NONE);
+                MachineReport.NONE,
+                1);
     }
 
     private static Member adopted(Mbr mbr, List<Member> now, String node) {

@@ -157,7 +157,8 @@ public final class FakeSite
                         0,
                         "test",
                         ShipReport.NONE,
-                        MachineReport.NONE);
+                        MachineReport.NONE,
+                        1);
         seen.put(node, new PeerWatch.Seen(address, Optional.of(description), 1, 0, true, ""));
     }
 

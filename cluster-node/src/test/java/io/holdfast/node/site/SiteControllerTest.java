@@ -212,14 +212,14 @@ class SiteControllerTest {
     @Test
     void aSiteIsGivenUpUntilItIsLevelAgain() {
         TestCluster cluster = TestCluster.create();
-        assertThat(SiteOperations.givenUp(cluster.state(), Site.LOCAL)).isEmpty();
+        assertThat(GivenUp.of(cluster.state(), Site.LOCAL)).isEmpty();
         TestCluster taken = cluster.failover(TAKEN);
-        assertThat(SiteOperations.givenUp(taken.state(), Site.DR))
+        assertThat(GivenUp.of(taken.state(), Site.DR))
                 .hasValueSatisfying(g -> assertThat(g.who()).isEqualTo("ada"));
-        assertThat(SiteOperations.givenUp(taken.state(), Site.LOCAL)).isEmpty();
+        assertThat(GivenUp.of(taken.state(), Site.LOCAL)).isEmpty();
         ReplState level = new ReplState(ReplState.Mode.SYNC, 1, 0);
         taken.apply(new Command.ReplStateChange(level));
-        assertThat(SiteOperations.givenUp(taken.state(), Site.DR)).isEmpty();
+        assertThat(GivenUp.of(taken.state(), Site.DR)).isEmpty();
     }
 
     /** T5f: the active site was lost before the fenced one had joined it. */

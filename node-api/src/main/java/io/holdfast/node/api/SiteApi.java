@@ -1,5 +1,6 @@
 package io.holdfast.node.api;
 
+import java.util.List;
 import java.util.UUID;
 
 /** Which site is active, and how that changes: a part of {@link NodeApi}. */
@@ -34,6 +35,22 @@ public interface SiteApi {
     /** Chooses what becomes of writes that cannot be PROTECTED. Binds no write of its own. */
     @Route("POST /ack-policy")
     Saved<StatusView> ackPolicy(Requests.ChooseAckPolicy request);
+
+    /**
+     * Adds DR or the witness, or removes it, and waits until every node that stays has that on disk.
+     *
+     * @return the fields of the new MBR, as JSON
+     */
+    @Route(value = "POST /sites", patience = Route.Patience.LONG)
+    Saved<String> changeSite(SiteChange request);
+
+    /**
+     * A site that comes or goes.
+     *
+     * @param site {@code dr} or {@code witness}
+     * @param hosts of its nodes, to add it; an empty list removes it
+     */
+    record SiteChange(String site, List<String> hosts) {}
 
     /** What became of a site that returned. */
     @Route("GET /reconcile")

@@ -59,7 +59,7 @@ final class MemberChanges {
     }
 
     /** Repeats when the members have changed under it, or when the leader has. */
-    private void reconfigure(UUID lineage, UnaryOperator<List<Member>> change) throws IOException {
+    void reconfigure(UUID lineage, UnaryOperator<List<Member>> change) throws IOException {
         for (int attempt = 1; ; attempt++) {
             List<Member> now = ratis.members(lineage);
             List<Member> next = change.apply(now);

@@ -29,6 +29,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.apache.ratis.proto.RaftProtos;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -345,6 +346,25 @@ public final class RaftHost implements AutoCloseable {
      */
     public void transferLeadership(UUID lineage, String node, Duration timeout) throws IOException {
         memberChanges.transferLeadership(lineage, node, timeout);
+    }
+
+    /** Changes the members in one step, from those that it has then; returns when that is committed. */
+    public void changeMembers(UUID lineage, UnaryOperator<List<Member>> change) throws IOException {
+        memberChanges.reconfigure(lineage, change);
+    }
+
+    /**
+     * Opens a lineage anew in which this node has lost its vote and stays as a listener. Ratis takes that role only
+     * at a start; else it would stand for election when the leader is lost, and close for having no vote.
+     */
+    public synchronized void listenIfDemoted(UUID lineage) throws IOException {
+        if (ratis.isDemoted(lineage)) {
+            LineageSpec spec = new LineageSpec(lineage, members(lineage));
+            removeGroup(lineage);
+            addGroup(spec, false);
+            showApplied(lineage);
+            LOG.info("{} listens in lineage {} from now on", self, lineage);
+        }
     }
 
     // ------------------------------------------------------------------ writes and reads

@@ -58,6 +58,7 @@ final class RatisNode {
 
     private final String nodeId;
     private final RaftPeerId self;
+    private final Endpoint address;
     private final RaftSettings settings;
     private final RaftProperties properties;
     private final Parameters parameters;
@@ -80,6 +81,7 @@ final class RatisNode {
             RaftSettings settings) {
         this.nodeId = nodeId;
         this.self = self;
+        this.address = address;
         this.settings = settings;
         this.properties = RatisProperties.of(folder, address, settings);
         this.parameters = parameters(tls);
@@ -173,8 +175,7 @@ final class RatisNode {
     }
 
     Endpoint address() {
-        return Endpoint.of(
-                GrpcConfigKeys.Server.host(properties), GrpcConfigKeys.Server.port(properties));
+        return address;
     }
 
     /** Adds the group of a lineage: {@code fresh} with an empty log, else with the log in its folder. */
@@ -271,6 +272,19 @@ final class RatisNode {
         return division(lineage)
                 .flatMap(d -> Optional.ofNullable(d.getInfo().getLeaderId()))
                 .map(RatisNode::nodeOf);
+    }
+
+    /** Whether Ratis runs as a voter, though the members, as they are committed, have this node as a listener. */
+    boolean isDemoted(UUID lineage) {
+        return division(lineage)
+                .filter(d -> {
+                    RaftConfiguration conf = d.getRaftConf();
+                    return !d.getInfo().isListener()
+                            && conf.getPeer(self, RaftProtos.RaftPeerRole.LISTENER) != null
+                            && conf.getPreviousPeers().isEmpty()
+                            && conf.getLogEntryIndex() <= d.getRaftLog().getLastCommittedIndex();
+                })
+                .isPresent();
     }
 
     long term(UUID lineage) {

@@ -1,5 +1,6 @@
 package io.holdfast.replication.raft;
 
+import io.holdfast.agent.Listening;
 import io.holdfast.standard.Endpoint;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,7 +22,7 @@ final class RatisProperties {
     static RaftProperties of(Path folder, Endpoint address, RaftSettings s) {
         RaftProperties p = new RaftProperties();
         org.apache.ratis.RaftConfigKeys.Rpc.setType(p, new PromptGrpc());
-        GrpcConfigKeys.Server.setHost(p, address.host());
+        GrpcConfigKeys.Server.setHost(p, Listening.host(address.host()));
         GrpcConfigKeys.Server.setPort(p, address.requirePort());
         // One stream to each follower keeps what PromptGrpc tells behind the entries that it tells
         // of.

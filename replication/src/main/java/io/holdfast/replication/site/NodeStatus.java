@@ -15,6 +15,7 @@ import java.util.UUID;
  * @param version of the program
  * @param shipping of its store
  * @param machine that it runs on
+ * @param mbrRevision on its disk, and in its site machine; 0 when it does not say
  */
 public record NodeStatus(
         Site site,
@@ -23,4 +24,5 @@ public record NodeStatus(
         long lastContactMicros,
         String version,
         ShipReport shipping,
-        MachineReport machine) {}
+        MachineReport machine,
+        long mbrRevision) {}

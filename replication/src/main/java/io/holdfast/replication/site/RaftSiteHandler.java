@@ -104,7 +104,8 @@ public class RaftSiteHandler implements SiteHandler {
                 state.repl().sinceMicros(),
                 node.version(),
                 node.shipping(),
-                node.machine());
+                node.machine(),
+                node.mbrRevision());
     }
 
     @Override

@@ -27,6 +27,7 @@ import java.util.UUID;
  * @param version of the program
  * @param shipping of its store
  * @param machine that it runs on
+ * @param mbrRevision on its disk, and in its site machine; 0 when it does not say
  */
 public record SiteDescription(
         String node,
@@ -46,4 +47,5 @@ public record SiteDescription(
         long replSinceMicros,
         String version,
         ShipReport shipping,
-        MachineReport machine) {}
+        MachineReport machine,
+        long mbrRevision) {}

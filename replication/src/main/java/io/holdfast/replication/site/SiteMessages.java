@@ -82,6 +82,7 @@ final class SiteMessages {
                 .setReplState(d.replMode())
                 .setReplSinceMicros(d.replSinceMicros())
                 .setVersion(d.version())
+                .setMbrRevision(d.mbrRevision())
                 .setCatchUp(toProto(d.shipping().catchUp()))
                 .addAllDamage(d.shipping().damage())
                 .setClockMicros(d.machine().clockMicros())
@@ -150,7 +151,8 @@ final class SiteMessages {
                                                 x.getName(),
                                                 x.getUntilMicros(),
                                                 x.getProblem()))
-                                .toList()));
+                                .toList()),
+                p.getMbrRevision());
     }
 
     private static CatchUp toProto(ShipStatus.CatchUp c) {

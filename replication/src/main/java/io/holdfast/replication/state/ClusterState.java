@@ -233,6 +233,16 @@ public final class ClusterState {
         return abandoned().filter(a -> a.site() == which).isPresent();
     }
 
+    /** Whether the cluster has no DR site: nothing can be PROTECTED, and nothing waits for that. */
+    public boolean hasOneSite() {
+        return mbr().filter(m -> !m.has(Site.DR)).isPresent();
+    }
+
+    /** Whether there is a DR site that has been in SYNC: it has the pieces of the jobs that are forgotten. */
+    public boolean hasFilledDr() {
+        return !hasOneSite() && !s.site.drIsNew;
+    }
+
     /**
      * Since when this epoch goes on without what the other site may have of its own, because it began by
      * force, leader's time; 0 when the other site has reconciled since.

@@ -185,6 +185,8 @@ final class Codec {
                         .setCluster(uuid(mbr.cluster()))
                         .setName(mbr.name())
                         .setProfile(mbr.profile())
+                        .setChanges(mbr.revision() - 1)
+                        .setLeaving(mbr.leaving().map(Site::word).orElse(""))
                         .setResourceDb(mbr.resourceDb())
                         .setDefaultCatalog(mbr.defaultCatalog())
                         .setMethodRepository(mbr.methodRepository())
@@ -238,7 +240,9 @@ final class Codec {
                 p.getMethodRepository(),
                 epoch(p.getEpoch()),
                 uuid(p.getLineage()),
-                new Chunking(c.getMin(), c.getAverage(), c.getMax(), c.getNormalization()));
+                new Chunking(c.getMin(), c.getAverage(), c.getMax(), c.getNormalization()),
+                p.getChanges() + 1,
+                Optional.of(p.getLeaving()).filter(word -> !word.isEmpty()).map(Site::ofWord));
     }
 
     static io.holdfast.replication.proto.cluster.v1.Resource resource(Resource r) {

@@ -11,6 +11,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.replication.proto.cluster.v1.State;
 import io.holdfast.replication.state.Reply.Code;
 import io.holdfast.replication.state.Reply.Done;
+import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Site;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -278,6 +279,14 @@ final class LifetimeSection extends Section {
                 return held.get();
             }
             Optional<Site> keeper = next.flatMap(Expiry::keeper);
+            if (keeper.isPresent() && keeper.equals(all.view().mbr().flatMap(Mbr::leaving))) {
+                return refused(
+                        Code.CONFLICT,
+                        "Refused to leave piece "
+                                + one.piece()
+                                + " to a site that is being removed.",
+                        "It stays at site local.");
+            }
             if (keeper.isPresent()) {
                 kept++;
                 // A job that is forgotten was protected before.

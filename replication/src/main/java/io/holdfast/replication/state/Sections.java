@@ -91,7 +91,7 @@ final class Sections {
     Reply perform(Entry entry, long index, Optional<ClusterState> known) {
         long now = entry.timeMicros();
         return switch (entry.command()) {
-            case Command.PutMbr c -> site.putMbr(c);
+            case Command.PutMbr c -> site.putMbr(c, now);
             case Command.PutResource c -> resources.put(c, now);
             case Command.DeleteResource c -> resources.delete(c);
             case Command.JobOpened c -> jobs.opened(c, now);

@@ -34,6 +34,7 @@ final class SiteSection extends Section {
     List<LossEntry> loss = List.of();
     @Nullable Abandonment abandoned;
     long forcedMicros;
+    boolean drIsNew;
     boolean autoFailoverOff;
     AckPolicy ackPolicy = AckPolicy.AVAILABILITY;
     Profile.Requires autoFailoverRequires = Profile.Requires.METADATA;
@@ -80,6 +81,7 @@ final class SiteSection extends Section {
                     .setReason(lost.reason());
         }
         b.setForcedMicros(forcedMicros)
+                .setDrIsNew(drIsNew)
                 .setAutoFailoverOff(autoFailoverOff)
                 .setProtectionPolicy(ackPolicy == AckPolicy.PROTECTION);
         if (autoFailoverRequires != Profile.Requires.METADATA) {
@@ -123,6 +125,7 @@ final class SiteSection extends Section {
                             Site.ofWord(a.getSite()), a.getTimeMicros(), a.getWho(), a.getReason());
         }
         forcedMicros = p.getForcedMicros();
+        drIsNew = p.getDrIsNew();
         autoFailoverOff = p.getAutoFailoverOff();
         ackPolicy = p.getProtectionPolicy() ? AckPolicy.PROTECTION : AckPolicy.AVAILABILITY;
         autoFailoverRequires =
@@ -143,12 +146,15 @@ final class SiteSection extends Section {
     }
 
     Reply setAckPolicy(Command.SetAckPolicy c, long now) {
+        if (c.policy() == AckPolicy.PROTECTION && all.view().hasOneSite()) {
+            return oneSite("every write would be refused");
+        }
         ackPolicy = c.policy();
         note(now, c.who(), "ack policy " + c.policy().word() + ": " + c.reason(), "");
         return new Done(0);
     }
 
-    Reply putMbr(Command.PutMbr c) {
+    Reply putMbr(Command.PutMbr c, long now) {
         Mbr old = mbr;
         if (old != null && !old.cluster().equals(c.mbr().cluster())) {
             return refused(
@@ -159,6 +165,13 @@ final class SiteSection extends Section {
                             + old.cluster()
                             + ".",
                     "Send it to its own cluster.");
+        }
+        if (old != null && (old.revision() > 1 || c.mbr().revision() > 1)) {
+            SitesChange change = new SitesChange(all, old, c.mbr());
+            Optional<Reply> refusal = change.refusal().or(() -> change.apply(now));
+            if (refusal.isPresent()) {
+                return refusal.get();
+            }
         }
         mbr = c.mbr().with(epoch, epochs.getLast().change().lineage());
         return new Done(0);
@@ -172,6 +185,7 @@ final class SiteSection extends Section {
         repl = c.state();
         if (repl.mode() == ReplState.Mode.SYNC) {
             forcedMicros = 0;
+            drIsNew = false;
         }
         Abandonment lost = abandoned;
         boolean heard = repl.mode() == ReplState.Mode.SYNC || repl.mode() == ReplState.Mode.CATCHUP;
@@ -312,6 +326,9 @@ final class SiteSection extends Section {
                                     : " is the active one."),
                     "Abandon the other site.");
         }
+        if (all.view().hasOneSite()) {
+            return oneSite("there is no other one to abandon");
+        }
         if (abandoned != null) {
             return new Done(0);
         }
@@ -345,5 +362,12 @@ final class SiteSection extends Section {
                                 + drain.target().word()
                                 + " is under way.",
                         "Start it again after the switchover."));
+    }
+
+    private Reply oneSite(String so) {
+        return refused(
+                Code.CONFLICT,
+                "Refused: this cluster has one site, and " + so + ".",
+                "To add one: holdfast site add dr --host HOST");
     }
 }

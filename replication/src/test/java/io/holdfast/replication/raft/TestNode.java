@@ -141,7 +141,8 @@ final class TestNode implements AutoCloseable {
                                         0,
                                         "test",
                                         ShipReport.NONE,
-                                        MachineReport.NONE));
+                                        MachineReport.NONE,
+                                        1));
         server =
                 GrpcServerHost.builder(tls)
                         .listen(

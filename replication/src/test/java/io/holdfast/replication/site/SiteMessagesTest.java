@@ -43,7 +43,8 @@ class SiteMessagesTest {
                 900,
                 "1.0",
                 shipping,
-                MACHINE);
+                MACHINE,
+                1);
     }
 
     @Test
