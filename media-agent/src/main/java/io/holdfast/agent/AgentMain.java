@@ -10,6 +10,7 @@ import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.Sealer;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Release;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -38,7 +39,7 @@ public final class AgentMain {
             Runs a media agent until it is told to stop (SIGTERM). Example of FILE:
               {"listen": "127.0.0.1:3456", "dataDir": "data", "identityDir": "identity"}
             """;
-    private static final String VERSION = "0.1.0";
+    private static final String VERSION = Release.CURRENT.toString();
 
     private AgentMain() {}
 
@@ -54,6 +55,10 @@ public final class AgentMain {
     public static int run(String[] args, PrintStream out, PrintStream err) {
         if (args.length == 1 && (args[0].equals("--help") || args[0].equals("-h"))) {
             out.print(USAGE);
+            return 0;
+        }
+        if (args.length == 1 && args[0].equals("--version")) {
+            out.println("holdfast-agent " + VERSION);
             return 0;
         }
         if (args.length != 2 || !args[0].equals("--config")) {

@@ -7,6 +7,7 @@ import io.holdfast.node.api.ErrorView;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.config.ConfigException;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Release;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -28,6 +29,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.ArgGroupSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** The {@code holdfast} command. */
@@ -96,6 +98,11 @@ public final class HoldfastCommand implements Runnable {
 
     @Spec CommandSpec spec = CommandSpec.create();
 
+    @Option(
+            names = {"-V", "--version"},
+            description = "Show the version of this program.")
+    private boolean version;
+
     private final Supplier<Optional<Terminal>> terminal;
 
     private HoldfastCommand(Supplier<Optional<Terminal>> terminal) {
@@ -109,9 +116,13 @@ public final class HoldfastCommand implements Runnable {
                 : Terminal.find();
     }
 
-    /** Shows the help when no command was given. */
+    /** Without a command: shows the version where that is asked for, else the help. */
     @Override
     public void run() {
+        if (version) {
+            spec.commandLine().getOut().println("holdfast " + Release.CURRENT);
+            return;
+        }
         throw new CommandLine.ParameterException(spec.commandLine(), "Which command?");
     }
 

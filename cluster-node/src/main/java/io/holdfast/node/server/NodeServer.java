@@ -64,6 +64,7 @@ import io.holdfast.replication.site.SiteService;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Release;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -93,7 +94,7 @@ import org.slf4j.LoggerFactory;
  */
 final class NodeServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeServer.class);
-    private static final String VERSION = "0.1.0";
+    private static final String VERSION = Release.CURRENT.toString();
 
     private final List<AutoCloseable> started = new ArrayList<>();
     private final CountDownLatch ended = new CountDownLatch(1);

@@ -1,0 +1,48 @@
+package io.holdfast.standard;
+
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A version of Holdfast's programs, as in {@code 0.2} or {@code 0.2.1}. Formats and protocols have
+ * numbers of their own.
+ */
+public record Release(int major, int minor, int patch) implements Comparable<Release> {
+    private static final Pattern FORM =
+            Pattern.compile("([0-9]{1,6})\\.([0-9]{1,6})(?:\\.([0-9]{1,6}))?");
+
+    /** Of this program. It stands nowhere else: packages, images and charts ask the program. */
+    public static final Release CURRENT = new Release(0, 2, 0);
+
+    /** The oldest one that can be in one cluster with this program, and whose files it reads. */
+    public static final Release OLDEST_PEER = new Release(0, 1, 0);
+
+    /** What a program says of itself; empty when that is no version. */
+    public static Optional<Release> parse(String text) {
+        Matcher parts = FORM.matcher(text);
+        if (!parts.matches()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Release(
+                        Integer.parseInt(parts.group(1)),
+                        Integer.parseInt(parts.group(2)),
+                        parts.group(3) == null ? 0 : Integer.parseInt(parts.group(3))));
+    }
+
+    /** Older ones first. */
+    @Override
+    public int compareTo(Release other) {
+        return Comparator.comparingInt(Release::major)
+                .thenComparingInt(Release::minor)
+                .thenComparingInt(Release::patch)
+                .compare(this, other);
+    }
+
+    @Override
+    public String toString() {
+        return major + "." + minor + (patch == 0 ? "" : "." + patch);
+    }
+}
