@@ -1,0 +1,21 @@
+# shellcheck shell=sh disable=SC2154 # $home is the caller's
+# launch KIND CLASS ARGUMENT...: becomes the JVM of an installed program, with the options and the AOT cache of its kind.
+launch() {
+    kind=$1
+    shift
+    # A cache fits one order of the jars, wherever they lie.
+    classpath=
+    while read -r jar; do classpath=${classpath:+$classpath:}$home/lib/$jar; done <"$home/lib/classpath"
+    cache=$home/lib/$kind.aot
+    [ -f "$cache" ] || cache=
+    # A service has no locale, and Java then knows no file name beyond ASCII.
+    case ${LC_ALL:-${LC_CTYPE:-${LANG:-C}}} in C | POSIX) export LC_ALL=C.UTF-8 ;; esac
+    set -f
+    # No machine code in a cache: it would be that of the processor that made the package.
+    # Native libraries lie unpacked: /tmp may be noexec.
+    # shellcheck disable=SC2086 # several options in one variable
+    exec "$home/runtime/bin/java" -Xlog:disable "@$home/lib/$kind.options" "-Dholdfast.home=$home" \
+        -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching ${cache:+"-XX:AOTCache=$cache"} \
+        "-Djava.library.path=$home/lib/native" "-Dorg.sqlite.lib.path=$home/lib/native" \
+        ${HOLDFAST_JAVA_OPTS:-} -cp "$classpath" "$@"
+}
