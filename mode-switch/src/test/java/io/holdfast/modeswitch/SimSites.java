@@ -4,7 +4,7 @@ import io.holdfast.modeswitch.SimLog.Entry;
 import io.holdfast.modeswitch.SimLog.Kind;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
-import java.util.EnumMap;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -35,9 +35,6 @@ final class SimSites {
     private final Simulation world;
     private final Profile witnessed;
     private final Listed first;
-
-    /** By site: the entry that added it, until the operator has given it keys. */
-    private final Map<Site, Entry> added = new EnumMap<>(Site.class);
 
     SimSites(Simulation world, Profile witnessed) {
         this.world = world;
@@ -147,12 +144,12 @@ final class SimSites {
                 || !m.state.epoch().equals(log.epochAt(log.length))) {
             return;
         }
-        Entry adds = added.get(now.last());
+
         if (now.leaving()) {
             if (isKnown(m, now, true) || !world.rules.has(Rule.KNOWN_BEFORE_REMOVAL)) {
                 remove(m, log, now);
             }
-        } else if (adds != null && log.holds(adds, log.applied)) {
+        } else if (Arrays.stream(world.members).anyMatch(o -> now.has(o) && !o.enrolled)) {
             if (isKnown(m, now, now.last() == Site.WITNESS)
                     || !world.rules.has(Rule.KNOWN_BEFORE_JOIN)) {
                 enrol(m, now);
@@ -163,7 +160,7 @@ final class SimSites {
                 Listed more = new Listed(now.revision() + 1, now.places() + 1, false);
                 if (now.places() == 1 || m.state.replication() == ReplicationState.SYNC) {
                     revoke(more.last());
-                    added.put(more.last(), write(m, log, more));
+                    write(m, log, more);
                 }
             } else if (now.last() != m.site()) {
                 write(m, log, new Listed(now.revision() + 1, now.places(), true));
@@ -181,12 +178,11 @@ final class SimSites {
         return SiteChanges.behind(m.state, now.revision(), heard, otherSiteToo).isEmpty();
     }
 
-    private Entry write(SimMember m, SimLog log, Listed next) {
+    private void write(SimMember m, SimLog log, Listed next) {
         Entry entry = world.entry(Kind.SITES, log.group, m.leadTerm);
         entry.sites = next;
         world.trace(m, "writes %s", next);
         world.raft.append(m, entry);
-        return entry;
     }
 
     private void remove(SimMember m, SimLog log, Listed now) {
@@ -207,7 +203,7 @@ final class SimSites {
     }
 
     private void enrol(SimMember leader, Listed now) {
-        added.remove(now.last());
+
         world.counts.sitesAdded++;
         world.burnt[now.last().code()] = true;
         for (SimMember o : world.members) {
