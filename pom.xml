@@ -24,6 +24,9 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <java.release>25</java.release>
+    <!-- The quick tests alone; profile 'all' has the others. See docs/testing.md. -->
+    <excludedGroups>slow</excludedGroups>
+    <skipITs>true</skipITs>
     <micronaut.version>4.10.17</micronaut.version>
     <ratis.version>3.3.0</ratis.version>
     <ratis.thirdparty.version>1.1.0</ratis.thirdparty.version>
@@ -271,6 +274,13 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>all</id>
+      <properties>
+        <excludedGroups>packaged</excludedGroups>
+        <skipITs>false</skipITs>
+      </properties>
+    </profile>
     <profile>
       <!-- google-java-format runs inside Maven's own JVM, which must be 25: .ci/run sees to it, and the README says so. -->
       <id>format</id>

@@ -37,10 +37,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The catalog over real mutual TLS on loopback. */
+@Tag("slow")
 final class CatalogServiceTest {
     private static final UUID CLUSTER = new UUID(1, 1);
     private static CertificateAuthority authority;

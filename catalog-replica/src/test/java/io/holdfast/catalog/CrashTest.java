@@ -9,10 +9,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a process that is killed at any moment leaves behind holds every acknowledged row. */
+@Tag("slow")
 class CrashTest {
     private static final int ROUNDS = 12;
     private static final String ACKNOWLEDGED = "acknowledged ";

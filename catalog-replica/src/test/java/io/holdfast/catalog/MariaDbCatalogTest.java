@@ -12,6 +12,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The contract on MariaDB: a private server of the system's package. Where none is installed the run
  * is skipped, and says so; with HOLDFAST_REQUIRE_MARIADB=1 that is a failure.
  */
+@Tag("slow")
 final class MariaDbCatalogTest extends CatalogContractTest {
     @TempDir static Path folder;
     private static MariaDbServer server;

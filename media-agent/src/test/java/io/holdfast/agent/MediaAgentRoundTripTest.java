@@ -18,10 +18,12 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backup and restore through the real wire: agent, TLS, storage. */
+@Tag("slow")
 class MediaAgentRoundTripTest {
     @TempDir Path dir;
     AgentFixture fixture;

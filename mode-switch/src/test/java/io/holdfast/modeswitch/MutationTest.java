@@ -11,12 +11,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Each clause of the protocol is taken away in turn, and the simulation misses it; together they break
  * every invariant, so no check is idle. Prints the table that stands in {@code DESIGN.md}.
  */
+@Tag("slow")
 class MutationTest {
     private static final int SEEDS = 20_000;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -15,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * in them. A seed that breaks it prints what happened in it, and the command that replays it.
  * More seeds: {@code ops/bench/simulate}.
  */
+@Tag("slow")
 class SimulationTest {
     /** Over the four profiles whose sites stay. */
     private static final int SEEDS = Integer.getInteger("seeds", 20_000);

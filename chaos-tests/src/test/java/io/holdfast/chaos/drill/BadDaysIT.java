@@ -30,7 +30,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 
 /**
  * Random bad days of one cluster, others each day: processes die and stand still while backups run, the
@@ -39,10 +38,6 @@ import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
  *
  * <p>{@code -Dbaddays.seed=N} plays the days of another date again, {@code -Dbaddays.losses=N} more of them.
  */
-@EnabledIfEnvironmentVariable(
-        named = "HOLDFAST_SCENARIOS",
-        matches = "1",
-        disabledReason = "takes minutes; set HOLDFAST_SCENARIOS=1 to run it")
 class BadDaysIT {
     private static final long PATIENCE = TimeUnit.MINUTES.toNanos(3);
 

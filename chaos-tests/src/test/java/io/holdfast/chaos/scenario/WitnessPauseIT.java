@@ -18,17 +18,12 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 
 /**
  * The active leader of the smallest cluster with a witness stands still and does not know it: for a
  * moment, and for so long that DR has taken over when it goes on. Ends with the local site active and
  * everything well.
  */
-@EnabledIfEnvironmentVariable(
-        named = "HOLDFAST_SCENARIOS",
-        matches = "1",
-        disabledReason = "takes minutes; set HOLDFAST_SCENARIOS=1 to run it")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class WitnessPauseIT {

@@ -55,10 +55,12 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The command against a cluster of fakes: a real folder by init, real TLS, two nodes. */
+@Tag("slow")
 class CommandTest {
     @TempDir static Path temp;
     private static Path cluster;

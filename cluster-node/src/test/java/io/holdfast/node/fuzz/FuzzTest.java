@@ -11,12 +11,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Half a minute for all parsers together; what was found before comes first. More: {@code ops/fuzz}. */
+@Tag("slow")
 class FuzzTest {
     private static final Duration EACH = Duration.ofMillis(600);
     private static final Duration REQUESTS = Duration.ofMillis(300);

@@ -78,10 +78,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A leader with real record, storage and catalog, and an agent that says what it likes. */
+@Tag("slow")
 class JobRunnerTest {
     private static final String NODE = "127.10.11.44";
     private static final TestPki PKI = new TestPki(TestCluster.CLUSTER);

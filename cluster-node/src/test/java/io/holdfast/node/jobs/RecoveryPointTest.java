@@ -24,9 +24,11 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clients whose policy has an RPO of three hours, beside a schedule of each night. */
+@Tag("slow")
 class RecoveryPointTest {
     private static final Duration TARGET = Duration.ofHours(3);
 

@@ -67,10 +67,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A sandbox beside a real Raft group, catalog and promise, which must be the same bytes afterwards. */
+@Tag("slow")
 class SandboxTest {
     private static final SiteConfig CONFIG =
             SiteConfig.of(Site.DR, "d1", Set.of("d1"), Set.of("l1"));

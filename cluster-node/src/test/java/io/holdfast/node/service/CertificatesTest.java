@@ -42,10 +42,12 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node, its record in memory, and a real agent. */
+@Tag("slow")
 class CertificatesTest {
     private static final UUID CLIENT = new UUID(0xc11, 7);
     private static final char[] PASSPHRASE = "correct horse".toCharArray();

@@ -36,10 +36,12 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Which log a member shows to a promotion, with a real Raft server. */
+@Tag("slow")
 class SiteActionsTest {
     private static final Epoch SECOND = new Epoch(2, Site.DR);
     private static final UUID NEXT = LineageSpec.idOf(TestCluster.CLUSTER, SECOND);

@@ -39,10 +39,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@link SiteController} and {@link SiteOperations} over everything else in memory. */
+@Tag("slow")
 class SiteControllerTest {
     private static final Epoch FIRST = TestCluster.FIRST;
     private static final Epoch TAKEN = new Epoch(2, Site.DR);

@@ -25,10 +25,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What Linux keeps of a file comes back, and opens nothing to anybody on the way. */
+@Tag("slow")
 class LinuxAttributesTest {
     private static final int IMMUTABLE = 0x10;
     private static final int NO_DUMP = 0x40;

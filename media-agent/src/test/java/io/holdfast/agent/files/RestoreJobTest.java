@@ -43,10 +43,12 @@ import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restores of damaged and of hostile pieces, and into hostile targets. */
+@Tag("slow")
 class RestoreJobTest {
     @TempDir Path dir;
     Jobs jobs;

@@ -15,8 +15,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class PutFramesTest {
     private final BufferPool pool = new BufferPool(2);
     private final PutRequest request =

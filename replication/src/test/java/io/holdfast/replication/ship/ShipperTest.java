@@ -41,10 +41,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two stores, real sockets and TLS between them. */
+@Tag("slow")
 class ShipperTest {
     private static final Epoch ONE = new Epoch(1, Site.LOCAL);
     private static final Epoch TWO = new Epoch(2, Site.DR);
