@@ -94,7 +94,12 @@ final class PeerRounds implements Runnable {
                         controller.state().config().degradeMillis() * 3 / 10,
                         SiteController.ROUND.toMillis(),
                         CALM_MILLIS);
-        controller.tempo().rest(SiteController.ROUND, Duration.ofMillis(millis));
+        // Only the active site counts that silence.
+        controller
+                .tempo()
+                .rest(
+                        SiteController.ROUND,
+                        Duration.ofMillis(controller.mayCommand() ? millis : 2 * millis));
         tick(); // before the next answers: the rest was no silence after them
     }
 
