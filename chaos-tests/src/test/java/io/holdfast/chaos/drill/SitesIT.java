@@ -72,7 +72,7 @@ class SitesIT {
             awaitSync(c, "local");
 
             Commands outdated = c.holdfast.asking("d1");
-            c.says(0, "site", "remove", "dr", "--yes");
+            assertThat(c.says(0, "site", "remove", "dr", "--yes")).contains("Saved. UNPROTECTED");
             assertThat(c.says(0, "pieces")).doesNotContain("DR_PROTECTED");
             assertThat(outdated.say("failover", "--force", "--yes").exit()).isEqualTo(3);
             c.processes.kill(List.of("l1", "d1"));

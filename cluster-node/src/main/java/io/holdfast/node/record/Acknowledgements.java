@@ -169,7 +169,9 @@ public final class Acknowledgements {
                 AckPolicy policy = binds ? leader.state().bindingPolicy() : AckPolicy.AVAILABILITY;
                 WriteAnswer answer =
                         WriteAnswer.of(
-                                leads && leader.protectedIndex() >= index,
+                                leads
+                                        && leader.protectedIndex() >= index
+                                        && !leader.state().hasOneSite(),
                                 lead,
                                 leader.replication(),
                                 policy,

@@ -456,7 +456,9 @@ public final class NodeService implements NodeApi {
                                                 + " with the roles "
                                                 + SANDBOX_ROLES
                                                 + " answers",
-                                        "Start it there; see: holdfast status",
+                                        mbr.has(passive)
+                                                ? "Start it there; see: holdfast status"
+                                                : "First: holdfast site add dr --host HOST",
                                         site.epoch().toString(),
                                         site.role(),
                                         null));
