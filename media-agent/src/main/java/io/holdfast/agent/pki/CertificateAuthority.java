@@ -8,13 +8,11 @@ import java.math.BigInteger;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
-import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -46,6 +44,7 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
  * root                 issuers of members; its key is sealed under the passphrase and taken away
  *   members            nodes, storages, operators, portal, rehearsals, and the issuers of nodes; sealed, too
  *     agents of a node recorded agents alone, so that their certificates are renewed without anybody
+ *     a deputy         one node or operator who is invited, so that he certifies keys of his own making
  * </pre>
  *
  * <p>Keys are EC P-256, signatures ECDSA with SHA-256. Certificates begin five minutes early, for clocks
@@ -133,11 +132,38 @@ public final class CertificateAuthority {
     /** The same, for one that begins at a certain time: after its predecessor was revoked. */
     public CertificateAuthority createAgentIssuer(
             String node, Instant notBefore, Duration validity) {
-        if (chain.size() > 1) {
+        if (issuer().getBasicConstraints() < 1) {
             throw new IllegalStateException(
                     "An issuer of agents makes no other; this is " + name());
         }
         return below(IssuerIdentity.Scope.AGENTS, node, notBefore, validity);
+    }
+
+    /**
+     * A deputy of this issuer of members for one newcomer. It bears this issuer's name, as a new key of an authority
+     * does (RFC 5280, "self-issued"), and so does not count against the length of a path.
+     *
+     * @param scope {@code NODE} or {@code OPERATOR}
+     * @param notBefore when it begins, and all that it certifies has to
+     */
+    public CertificateAuthority createDeputy(
+            IssuerIdentity.Scope scope, String id, Instant notBefore, Duration validity) {
+        if (chain.size() != 1 || !new IssuerIdentity(cluster, scope, id).isDeputy()) {
+            throw new IllegalStateException(name() + " makes no deputy of scope " + scope.word());
+        }
+        return below(scope, id, notBefore, validity);
+    }
+
+    /** Its certificates and its open key. */
+    public Credentials credentials() {
+        return new Credentials(root, chain.isEmpty() ? List.of(root) : chain, key);
+    }
+
+    /** The authority, not a root, that {@link #credentials} came from. */
+    public static CertificateAuthority of(
+            Credentials own, InstantSource clock, SecureRandom random) {
+        return new CertificateAuthority(
+                clusterOf(own.root()), own.root(), own.chain(), own.key(), clock, random);
     }
 
     private CertificateAuthority below(
@@ -164,18 +190,23 @@ public final class CertificateAuthority {
         return sign(
                 authority(
                         issuer().getSubjectX500Principal(),
-                        new X500Principal(
-                                "CN=issuer of "
-                                        + identity.scope().word()
-                                        + " "
-                                        + plain(identity.id())
-                                        + ", O=holdfast "
-                                        + cluster),
+                        identity.isDeputy()
+                                ? issuer().getSubjectX500Principal()
+                                : new X500Principal(
+                                        "CN=issuer of "
+                                                + identity.scope().word()
+                                                + " "
+                                                + plain(identity.id())
+                                                + ", O=holdfast "
+                                                + cluster),
                         subject,
                         notBefore,
                         end(notAfter),
                         random,
-                        identity.scope() == IssuerIdentity.Scope.MEMBERS ? 1 : 0,
+                        switch (identity.scope()) {
+                            case MEMBERS, NODE -> 1;
+                            case AGENTS, OPERATOR -> 0;
+                        },
                         Optional.of(identity)),
                 subject,
                 issuer().getPublicKey(),
@@ -252,7 +283,7 @@ public final class CertificateAuthority {
 
     /** Writes {@code ca.pem}, {@code cert.pem} and {@code key.pem} (mode 0600), durably. */
     public void save(Path folder) throws IOException {
-        new Credentials(root, chain.isEmpty() ? List.of(root) : chain, key).save(folder);
+        credentials().save(folder);
     }
 
     /**
@@ -387,13 +418,7 @@ public final class CertificateAuthority {
 
     /** A new EC P-256 key pair. */
     public static KeyPair generateKeyPair(SecureRandom random) {
-        try {
-            KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
-            generator.initialize(new ECGenParameterSpec("secp256r1"), random);
-            return generator.generateKeyPair();
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("This JDK has no EC P-256", e);
-        }
+        return Keys.generate(random);
     }
 
     private X509Certificate issuer() {

@@ -4,6 +4,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -14,20 +15,24 @@ import java.util.regex.Pattern;
  *
  * @param cluster whose authority it is
  * @param scope what it may certify
- * @param id {@code members}, or the node that has it
+ * @param id {@code members}, or the node or operator that has it
  */
 public record IssuerIdentity(UUID cluster, Scope scope, String id) {
     private static final String SCHEME = "holdfast-issuer:";
     private static final Pattern URI =
             Pattern.compile(
-                    "holdfast-issuer://([0-9a-f-]{36})/(members|agents)/([A-Za-z0-9._@-]{1,100})");
+                    "holdfast-issuer://([0-9a-f-]{36})/(members|agents|node|operator)/([A-Za-z0-9._@-]{1,100})");
 
     /** What an issuing authority may certify. */
     public enum Scope {
         /** Every role, and the issuers of nodes. */
         MEMBERS,
         /** The role {@code agent} alone. */
-        AGENTS;
+        AGENTS,
+        /** The deputy of one node: that node in its roles, and its issuer of agents. */
+        NODE,
+        /** The deputy of one operator: that operator. */
+        OPERATOR;
 
         /** The word in the URI. */
         public String word() {
@@ -58,12 +63,28 @@ public record IssuerIdentity(UUID cluster, Scope scope, String id) {
 
     /** Whether it may certify peers of this role. */
     public boolean mayCertify(String role) {
-        return scope == Scope.MEMBERS || role.equals(PeerIdentity.AGENT);
+        return switch (scope) {
+            case MEMBERS -> true;
+            case AGENTS -> role.equals(PeerIdentity.AGENT);
+            case NODE ->
+                    Set.of(
+                                    PeerIdentity.NODE,
+                                    PeerIdentity.STORAGE,
+                                    PeerIdentity.REHEARSAL,
+                                    PeerIdentity.AGENT)
+                            .contains(role);
+            case OPERATOR -> role.equals(PeerIdentity.OPERATOR);
+        };
     }
 
-    /** What revocations name it by: {@code issuer/ID}. */
+    /** Whether it stands in for the issuer of members, so that one newcomer can certify his own keys. */
+    public boolean isDeputy() {
+        return scope == Scope.NODE || scope == Scope.OPERATOR;
+    }
+
+    /** What revocations name it by: {@code issuer/ID}; a deputy by whom it is for. */
     public String subject() {
-        return "issuer/" + id;
+        return (isDeputy() ? scope.word() : "issuer") + "/" + id;
     }
 
     /** The form in certificates. */

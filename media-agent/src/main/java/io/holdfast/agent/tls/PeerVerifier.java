@@ -136,9 +136,46 @@ final class PeerVerifier {
                                 + issuer.cluster()
                                 + " alone");
             }
+            if (issuer.isDeputy()) {
+                requireOwn(issuer, certificate, path.subList(0, links.size()));
+            }
             links.add(new Link(issuer.subject(), certificate.getNotBefore().toInstant()));
         }
         return List.copyOf(links);
+    }
+
+    /**
+     * A deputy certifies its own member alone, and that node's issuer of agents. What it certifies begins when it
+     * does itself, so that no date escapes a revocation.
+     *
+     * @param below the peer's certificate, and those between that and the deputy's
+     */
+    private static void requireOwn(
+            IssuerIdentity deputy, X509Certificate certificate, List<X509Certificate> below)
+            throws CertificateException {
+        PeerIdentity peer = PeerIdentity.from(below.getFirst());
+        boolean own =
+                peer.role().equals(PeerIdentity.AGENT)
+                        ? below.size() == 2
+                                && IssuerIdentity.from(below.getLast())
+                                        .equals(
+                                                new IssuerIdentity(
+                                                        deputy.cluster(),
+                                                        IssuerIdentity.Scope.AGENTS,
+                                                        deputy.id()))
+                        : below.size() == 1 && peer.id().equals(deputy.id());
+        if (!own
+                || !below.getLast()
+                        .getNotBefore()
+                        .toInstant()
+                        .equals(certificate.getNotBefore().toInstant())) {
+            throw new CertificateException(
+                    "Refused "
+                            + peer
+                            + ": it was certified by the deputy of "
+                            + deputy.subject()
+                            + ", which may certify that one alone, from its own beginning on");
+        }
     }
 
     private static Instant later(Instant a, Instant b) {

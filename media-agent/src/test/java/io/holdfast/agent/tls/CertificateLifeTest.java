@@ -508,4 +508,35 @@ class CertificateLifeTest {
                         CertificateService.read(java.util.Collections.nCopies(5, ByteString.EMPTY)))
                 .hasMessageContaining("a chain of 5 certificates");
     }
+
+    @Test
+    void aDeputyCertifiesItsOwnMemberAndNobodyElse() throws Exception {
+        Instant begin = Instant.now().minusSeconds(60);
+        CertificateAuthority d1 = members.createDeputy(IssuerIdentity.Scope.NODE, "d1", begin, DAY);
+        CertificateAuthority ada =
+                members.createDeputy(IssuerIdentity.Scope.OPERATOR, "ada", begin, DAY);
+        CertificateAuthority issuer = d1.createAgentIssuer("d1", begin, DAY);
+        assertThat(judge(d1.enrol("storage", "d1", begin, DAY, List.of())).subject())
+                .isEqualTo("storage/d1");
+        assertThat(judge(ada.enrol("operator", "ada", begin, DAY, List.of())).subject())
+                .isEqualTo("operator/ada");
+        assertThat(judge(issuer.enrol("agent", "x", DAY, List.of())).subject())
+                .isEqualTo("agent/x");
+        for (Credentials forged :
+                List.of(
+                        d1.enrol("node", "l1", begin, DAY, List.of()),
+                        d1.enrol("operator", "d1", begin, DAY, List.of()),
+                        d1.enrol("agent", "d1", begin, DAY, List.of()),
+                        d1.enrol("node", "d1", begin.plusSeconds(9), DAY, List.of()),
+                        issuer.enrol("node", "d1", begin, DAY, List.of()),
+                        d1.createAgentIssuer("l1", begin, DAY).enrol("agent", "x", DAY, List.of()),
+                        d1.createAgentIssuer("d1", begin.plusSeconds(9), DAY)
+                                .enrol("agent", "x", DAY, List.of()),
+                        ada.enrol("operator", "bob", begin, DAY, List.of()),
+                        ada.enrol("node", "ada", begin, DAY, List.of()))) {
+            assertThatThrownBy(() -> judge(forged), "%s", forged)
+                    .isInstanceOf(CertificateException.class)
+                    .hasMessageContaining("may certify");
+        }
+    }
 }
