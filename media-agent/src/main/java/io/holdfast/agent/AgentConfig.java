@@ -60,6 +60,18 @@ public record AgentConfig(
         }
     }
 
+    /** The file of a new agent, whose folders lie beside it. */
+    public static String first(UUID cluster, Endpoint listen) {
+        return Json.object()
+                        .put("clusterId", cluster)
+                        .put("dataDir", "data")
+                        .put("identityDir", "identity")
+                        .put("listen", listen.toString())
+                        .build()
+                        .pretty()
+                + "\n";
+    }
+
     /** As many threads as this machine can use for one job. */
     public static int defaultWorkers() {
         return Math.clamp(Runtime.getRuntime().availableProcessors(), 2, 4);

@@ -1,6 +1,7 @@
 package io.holdfast.agent;
 
 import io.holdfast.agent.epoch.EpochGuard;
+import io.holdfast.agent.join.AgentJoin;
 import io.holdfast.agent.tls.ChannelCache;
 import io.holdfast.agent.tls.GrpcServerHost;
 import io.holdfast.agent.tls.PeerIdentity;
@@ -23,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +38,8 @@ public final class AgentMain {
     private static final String USAGE =
             """
             Usage: holdfast agent --config FILE
-            Runs a media agent until it is told to stop (SIGTERM). Example of FILE:
+            Runs a media agent until it is told to stop (SIGTERM).
+            A new one gets its FILE and its keys by: holdfast-agent join --help Example of FILE:
               {"listen": "127.0.0.1:3456", "dataDir": "data", "identityDir": "identity"}
             """;
     private static final String VERSION = Release.CURRENT.toString();
@@ -53,6 +56,9 @@ public final class AgentMain {
 
     /** Runs the program until SIGTERM, in the calling thread; answers the exit code. */
     public static int run(String[] args, PrintStream out, PrintStream err) {
+        if (args.length > 0 && args[0].equals("join")) {
+            return AgentJoin.run(List.of(args).subList(1, args.length), System.in, out, err);
+        }
         if (args.length == 1 && (args[0].equals("--help") || args[0].equals("-h"))) {
             out.print(USAGE);
             return 0;

@@ -21,6 +21,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -232,9 +234,42 @@ public final class TlsMaterial {
         }
     }
 
+    /** For newcomers, who know only a fingerprint of the root: presents that after the own certificates. */
+    public KeyManager keyManagerWithRoot() {
+        return new OwnKey(List.of(root));
+    }
+
+    /**
+     * The TLS of a newcomer, who has no certificate: trusts the nodes of one cluster.
+     *
+     * @param isRoot knows that cluster's root, which a node has to present last
+     */
+    public static SSLContext ofNewcomer(Predicate<X509Certificate> isRoot, InstantSource clock) {
+        TrustManager nodes =
+                new IdentityTrustManager((peers, _) -> {
+                    if (!isRoot.test(peers.getLast())) {
+                        throw new CertificateException("it is no node of the cluster that invites");
+                    }
+                    PeerVerifier.Verified peer =
+                            new PeerVerifier(
+                                            peers.getLast(),
+                                            PeerIdentity.from(peers.getFirst()).cluster())
+                                    .verify(peers, clock.instant());
+                    peer.requireValidAt(clock.instant());
+                    requireRole(peer.identity(), Set.of(PeerIdentity.NODE));
+                });
+        try {
+            SSLContext context = SSLContext.getInstance("TLSv1.3");
+            context.init(new KeyManager[0], new TrustManager[] {nodes}, new SecureRandom());
+            return context;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("This JDK cannot speak TLS 1.3", e);
+        }
+    }
+
     /** Presents the own certificate, on each new connection the newest. */
     public KeyManager keyManager() {
-        return new OwnKey();
+        return new OwnKey(List.of());
     }
 
     /** Trusts whoever has this key, whatever its certificate says. */
@@ -390,6 +425,11 @@ public final class TlsMaterial {
     /** The own key, under one name. */
     private final class OwnKey extends X509ExtendedKeyManager {
         private static final String ALIAS = "own";
+        private final List<X509Certificate> above;
+
+        OwnKey(List<X509Certificate> above) {
+            this.above = above;
+        }
 
         /** Key types are written {@code EC}, {@code EC_EC}, {@code EC_RSA}. */
         private boolean fits(String keyType) {
@@ -437,7 +477,7 @@ public final class TlsMaterial {
 
         @Override
         public X509Certificate[] getCertificateChain(String alias) {
-            return chain.toArray(X509Certificate[]::new);
+            return Stream.concat(chain.stream(), above.stream()).toArray(X509Certificate[]::new);
         }
 
         @Override

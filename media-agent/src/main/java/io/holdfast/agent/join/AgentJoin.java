@@ -1,0 +1,216 @@
+package io.holdfast.agent.join;
+
+import io.holdfast.agent.AgentConfig;
+import io.holdfast.agent.AgentKeys;
+import io.holdfast.agent.DurableFile;
+import io.holdfast.agent.FileAccess;
+import io.holdfast.agent.pki.Credentials;
+import io.holdfast.agent.pki.Pem;
+import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Site;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** {@code holdfast-agent join}: makes an agent's folder with a token, and starts the agent. */
+public final class AgentJoin {
+    private static final String USAGE =
+            """
+            Usage: holdfast-agent join [--dir DIR] [--no-start] [--json]
+            Joins a cluster as a client's agent, with the token on standard input, and starts the agent.
+              --dir DIR    Its folder is DIR/NAME. Default: $HOLDFAST_AGENT_DIR, then /var/lib/holdfast-agent
+                           for root, and ~/.local/state/holdfast-agent for others.
+              --no-start   Only write the folder.
+              --json       Print one JSON value on stdout.
+            Exit codes: 0 done, 1 failed, 2 usage, 3 token refused, 4 outcome unknown: repeat it here,
+            6 it runs, and the cluster does not reach it.
+
+            Example: holdfast-agent join < token.txt
+            """;
+    private static final int WRONG_USE = 2;
+    private static final int NOT_REACHED = 6;
+
+    private AgentJoin() {}
+
+    /**
+     * An agent that has joined.
+     *
+     * @param client its client's name
+     * @param config its {@code agent.json}
+     * @param runs how, for people
+     * @param problem why the cluster cannot use it yet
+     */
+    public record Joined(String client, Path config, String runs, Optional<String> problem) {
+        /** For programs. */
+        public Map<String, String> fields() {
+            Map<String, String> fields =
+                    new TreeMap<>(
+                            Map.of("client", client, "config", config.toString(), "runs", runs));
+            problem.ifPresent(p -> fields.put("problem", p));
+            return fields;
+        }
+
+        /** For people. */
+        public String text() {
+            return "The agent of client "
+                    + client
+                    + " has joined.\n"
+                    + runs
+                    + problem.map(p -> "\n! " + p).orElse("");
+        }
+
+        /** Of the command. */
+        public int exitCode() {
+            return problem.isPresent() ? NOT_REACHED : 0;
+        }
+    }
+
+    /** Runs the command with the words after {@code join}; answers the exit code. */
+    @SuppressWarnings("SystemConsoleNull") // since JDK 25 there is none without a terminal, again
+    public static int run(List<String> args, InputStream in, PrintStream out, PrintStream err) {
+        List<String> rest = new ArrayList<>(args);
+        if (rest.contains("--help") || rest.contains("-h")) {
+            out.print(USAGE);
+            return 0;
+        }
+        boolean json = rest.remove("--json");
+        boolean start = !rest.remove("--no-start");
+        if (!rest.isEmpty() && (rest.size() != 2 || !rest.getFirst().equals("--dir"))) {
+            err.print(USAGE);
+            return WRONG_USE;
+        }
+        try {
+            if (System.console() != null) {
+                err.print("Token: ");
+            }
+            Joined joined =
+                    join(
+                            Token.read(in),
+                            rest.isEmpty() ? usualFolder() : Path.of(rest.getLast()),
+                            start,
+                            err::println);
+            out.println(json ? Json.strings(joined.fields()).pretty() : joined.text());
+            return joined.exitCode();
+        } catch (IOException | FormatException e) {
+            String message =
+                    e instanceof AccessDeniedException denied
+                            ? FileAccess.explain(denied)
+                            : String.valueOf(e.getMessage());
+            err.println(message);
+            if (json) {
+                out.println(Json.object().put("message", message).build().pretty());
+            }
+            return e instanceof NotJoined not
+                    ? not.exitCode()
+                    : e instanceof FormatException ? WRONG_USE : NotJoined.FAILED;
+        }
+    }
+
+    /** Where the folders of this user's agents lie. */
+    public static Path usualFolder() {
+        String named = System.getenv("HOLDFAST_AGENT_DIR");
+        if (named != null && !named.isBlank()) {
+            return Path.of(named);
+        }
+        return AgentStart.isRoot()
+                ? AgentStart.OF_UNITS
+                : Path.of(System.getProperty("user.home", "."), ".local/state/holdfast-agent");
+    }
+
+    /** What an operator seals for an agent. */
+    public static Json.Builder parcel(String client, Site site, Endpoint address, ClientKeys keys) {
+        return Json.object()
+                .put("client", client)
+                .put(
+                        "instance",
+                        client.replaceAll("^\\.|[^A-Za-z0-9._-]", "_")
+                                + (site == Site.DR ? "-dr" : ""))
+                .put("address", address.toString())
+                .put("keys", Base64.getEncoder().encodeToString(keys.encoded()));
+    }
+
+    /**
+     * Joins. An earlier agent of the same client in that folder gets the new keys, and keeps the rest.
+     *
+     * @param agents the folder above the agent's own
+     * @param notes takes lines for people
+     */
+    public static Joined join(Token token, Path agents, boolean start, Consumer<String> notes)
+            throws IOException {
+        if (!token.role().equals(PeerIdentity.AGENT)) {
+            throw new FormatException(
+                    "role of the token", token.role(), 0, "agent; give this one to: holdfast join");
+        }
+        Newcomer newcomer = new Newcomer(token, agents, notes);
+        Newcomer.Welcome welcome = newcomer.claim();
+        JsonView parcel = welcome.parcel();
+        Path home = agents.toAbsolutePath().normalize().resolve(parcel.string("instance"));
+        Path identity = home.resolve("identity");
+        ClientKeys keys = ClientKeys.parse(Base64.getDecoder().decode(parcel.string("keys")));
+        if (Files.exists(identity.resolve("client-keys"))
+                && !AgentKeys.load(identity).client().equals(keys.client())) {
+            throw new IOException(
+                    "Folder "
+                            + home
+                            + " has the keys of another client of that name. Stop its agent, move the folder away, and run the same line here again.");
+        }
+        new Credentials(
+                        welcome.root(),
+                        Pem.certificates(welcome.answer().string("chain")),
+                        newcomer.key())
+                .save(identity);
+        AgentKeys.save(keys, identity);
+        TlsMaterial tls = TlsMaterial.load(identity);
+        Path config = home.resolve("agent.json");
+        if (Files.notExists(config)) {
+            Endpoint listen = listen(Endpoint.parse(parcel.string("address")), newcomer.door());
+            DurableFile.write(
+                    config,
+                    AgentConfig.first(tls.identity().cluster(), listen)
+                            .getBytes(StandardCharsets.UTF_8));
+        }
+        DurableFile.syncParent(home);
+        AgentStart program = new AgentStart(home, tls);
+        String runs = start ? program.start() : "Start it: " + program.byHand();
+        return new Joined(
+                parcel.string("client"), config, runs, newcomer.done().filter(_ -> start));
+    }
+
+    /**
+     * Where to listen so that servers arrive who dial an address. A name may stand for another address tomorrow, or, on
+     * its own machine, for the loopback (Debian's 127.0.1.1); an address may be a router's. Then: everywhere.
+     */
+    static Endpoint listen(Endpoint dialled, Endpoint door) {
+        boolean own;
+        try {
+            InetAddress address = InetAddress.getByName(dialled.host());
+            own =
+                    address.isLoopbackAddress()
+                            ? InetAddress.getByName(door.host()).isLoopbackAddress()
+                            : dialled.isAddress()
+                                    && NetworkInterface.getByInetAddress(address) != null;
+        } catch (IOException e) {
+            own = false;
+        }
+        return own ? dialled : Endpoint.of("0.0.0.0", dialled.requirePort());
+    }
+}
