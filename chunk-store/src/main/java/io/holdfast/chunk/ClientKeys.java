@@ -123,16 +123,7 @@ public final class ClientKeys {
             SecureRandom random)
             throws WrongKey {
         requireSecret(domainSecret.length);
-        TreeMap<Integer, byte[]> own = new TreeMap<>();
-        for (var slot : older.entrySet()) {
-            own.put(
-                    slot.getKey(),
-                    KeySlot.open(
-                            slot.getValue(),
-                            recoveryKey.privateKey(),
-                            KeySlot.Content.CLIENT_SECRET,
-                            KeySlot.subject(client)));
-        }
+        SortedMap<Integer, byte[]> own = open(client, older, recoveryKey);
         int next = own.isEmpty() ? 1 : own.lastKey() + 1;
         byte[] secret = newSecret(random);
         own.put(next, secret);
@@ -142,6 +133,44 @@ public final class ClientKeys {
                 domainSecret.clone(),
                 own,
                 recoverySlot(client, secret, recoveryKey.publicKey(), random));
+    }
+
+    /**
+     * The keys that a client has now, from what the record keeps of them: for one more agent of it.
+     *
+     * @param slots as for {@link #recover}; at least one
+     * @throws WrongKey when a slot is not for this recovery key
+     */
+    public static ClientKeys reopen(
+            UUID domain,
+            UUID client,
+            byte[] domainSecret,
+            SortedMap<Integer, byte[]> slots,
+            RecoveryKey recoveryKey)
+            throws WrongKey {
+        requireSecret(domainSecret.length);
+        return new ClientKeys(
+                domain,
+                client,
+                domainSecret.clone(),
+                open(client, slots, recoveryKey),
+                slots.lastEntry().getValue().clone());
+    }
+
+    private static SortedMap<Integer, byte[]> open(
+            UUID client, SortedMap<Integer, byte[]> slots, RecoveryKey recoveryKey)
+            throws WrongKey {
+        TreeMap<Integer, byte[]> own = new TreeMap<>();
+        for (var slot : slots.entrySet()) {
+            own.put(
+                    slot.getKey(),
+                    KeySlot.open(
+                            slot.getValue(),
+                            recoveryKey.privateKey(),
+                            KeySlot.Content.CLIENT_SECRET,
+                            KeySlot.subject(client)));
+        }
+        return own;
     }
 
     /** A new secret of 32 bytes, for a domain or a client. */

@@ -43,6 +43,13 @@ public record Resource(
                 : Collections.unmodifiableSortedMap(new TreeMap<>(map));
     }
 
+    /** The same with one free field set. */
+    public Resource withOptional(String field, String value) {
+        Map<String, String> more = new TreeMap<>(optional);
+        more.put(field, value);
+        return new Resource(id, domain, category, name, type, info, catalog, more);
+    }
+
     /** What a resource is (F24). */
     public enum Type {
         /** A system whose data is backed up. */
@@ -63,6 +70,8 @@ public record Resource(
         DOMAIN_KEY,
         /** The report of a rehearsal. */
         REHEARSAL,
+        /** An agent, node or operator who may join, once. */
+        INVITATION,
         /** Somebody with an operator's certificate. */
         OPERATOR,
         /** Certificates that nobody accepts any more. */

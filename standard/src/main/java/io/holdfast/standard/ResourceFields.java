@@ -92,7 +92,7 @@ public final class ResourceFields {
                     case DOMAIN_KEY -> DomainKeyResource.of(resource).toResource(id);
                     case REHEARSAL -> RehearsalResource.of(resource).toResource(id);
                     case OPERATOR -> OperatorResource.of(resource).toResource(id);
-                    case REVOCATION -> resource;
+                    case INVITATION, REVOCATION -> resource;
                 };
         return new Resource(
                 id,

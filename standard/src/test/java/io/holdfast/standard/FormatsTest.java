@@ -204,6 +204,7 @@ class FormatsTest {
                                 case REPLICATION -> ReplicationResource.of(resource).toResource(ID);
                                 case DOMAIN_KEY -> DomainKeyResource.of(resource).toResource(ID);
                                 case REHEARSAL -> RehearsalResource.of(resource).toResource(ID);
+                                case INVITATION -> resource;
                                 case OPERATOR -> OperatorResource.of(resource).toResource(ID);
                                 case REVOCATION -> RevocationResource.of(resource).toResource(ID);
                             };

@@ -84,7 +84,14 @@ class SitesIT {
 
     private static Commands.Said add(SmallCluster c, String site, String host) {
         return c.holdfast.say(
-                "site", "add", site, "--host", host, "--passphrase-file", c.passphrase.toString());
+                "site",
+                "add",
+                site,
+                "--host",
+                host,
+                "--folder",
+                "--passphrase-file",
+                c.passphrase.toString());
     }
 
     private static Commands.Said remove(SmallCluster c, String site) {

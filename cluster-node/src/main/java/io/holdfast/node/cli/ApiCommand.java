@@ -13,9 +13,14 @@ abstract class ApiCommand implements Callable<Integer> {
 
     @Override
     public final Integer call() throws Exception {
-        try (ClusterClient cluster = ClusterClient.open(options.context(), output()::note)) {
+        try (ClusterClient cluster = connect()) {
             return run(cluster, output());
         }
+    }
+
+    /** Whom it asks, and as whom. */
+    ClusterClient connect() throws Exception {
+        return ClusterClient.open(options.context(), output()::note);
     }
 
     /** Does it; answers an exit code. */

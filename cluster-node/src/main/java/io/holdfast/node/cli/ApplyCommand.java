@@ -192,7 +192,11 @@ final class ApplyCommand extends ApiCommand {
                                         ExitCode.FAILED,
                                         "There is no domain key " + wanted + ".",
                                         "Name one that there is in the client's domainKey."));
-        return Enrolment.add(cluster, client, key, clusterDir, passphraseFile);
+        return Enrolment.enrol(
+                cluster,
+                clusterDir,
+                ResourceView.of(client, 0),
+                Enrolment.firstKeys(cluster, client, key, passphraseFile));
     }
 
     // ---------------------------------------------------------------- text
@@ -225,7 +229,8 @@ final class ApplyCommand extends ApiCommand {
                         "The agent of "
                                 + name
                                 + " at DR needs keys: holdfast client enrol "
-                                + name);
+                                + name
+                                + " --site dr");
             } else if (atDr || field.key().equals("address")) {
                 lines.add(
                         "Let the agent of "

@@ -2,20 +2,24 @@ package io.holdfast.node.cli;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.chunk.ClientKeys;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.RecordedKey;
 import io.holdfast.node.recordfile.Kind;
 import io.holdfast.node.recordfile.RecordFile;
 import io.holdfast.node.recordfile.RecordPlan;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -46,16 +50,29 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast client list"})
 final class ClientCommand {
+    /** Where an agent listens unless its address says otherwise. */
+    static final int AGENT_PORT = 3456;
+
+    private static final List<Site> BOTH = List.of(Site.LOCAL, Site.DR);
+
+    private static String withPort(String address) {
+        return address.isEmpty() || Endpoint.parse(address).port().isPresent()
+                ? address
+                : Endpoint.of(Endpoint.parse(address).host(), AGENT_PORT).toString();
+    }
+
     /** Adds a client. */
     @Command(
             name = "add",
-            description =
-                    "Add a client: its resource, and for its agent at each site a certificate and"
-                            + " the client's keys.",
+            description = {
+                "Add a client, and print the line to paste on it: that fetches the agent, enrols and starts it. Without --address, NAME is its host; the usual port is 3456.",
+                "With --address HOST:PORT, its agents' folders are written here instead, unless --invite is given."
+            },
             footer = {
                 "",
-                "Example: holdfast client add crit --address 10.10.11.22:3456 \\",
-                "             --dr-address 10.50.4.22:3456 --critical --source /home"
+                "Example: holdfast client add db1 --source /etc --source /srv",
+                "         holdfast client add crit --address 10.10.11.22 \\",
+                "             --dr-address 10.50.4.22 --critical --source /home"
             })
     static final class Add extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "Unique among clients.")
@@ -75,13 +92,22 @@ final class ClientCommand {
                                 + " operator has no share of the key.")
         private @Nullable Path passphraseFile;
 
+        @Option(
+                names = "--invite",
+                description = "Print lines to paste, also with --address HOST:PORT.")
+        private boolean invite;
+
+        @Mixin private Validity validity = new Validity();
+
         /** Those of a client, but for those that have a default. */
         static void addFields(CommandSpec command) {
-            FieldOptions.add(command, Kind.CLIENT, true, Set.of("owner", "group"));
+            FieldOptions.add(command, Kind.CLIENT, true, Set.of("address", "owner", "group"));
         }
 
         private ClientResource client(ClusterClient cluster) {
             Map<String, String> given = FieldOptions.given(spec, Kind.CLIENT);
+            given.put("address", withPort(given.getOrDefault("address", name)));
+            given.computeIfPresent("drAddress", (_, address) -> withPort(address));
             given.putIfAbsent("owner", cluster.context().operator());
             given.putIfAbsent("group", ClusterInit.GROUP);
             return ClientResource.of(
@@ -113,7 +139,8 @@ final class ClientCommand {
                 throw new Problem(
                         ExitCode.FAILED,
                         "There is a client " + name + " already.",
-                        "Choose another name; see: holdfast client list.");
+                        "Choose another name. For a new line to paste: holdfast client enrol "
+                                + name);
             }
             others.forEach(other -> requireOtherAddresses(client, other));
             List<String> groups =
@@ -143,8 +170,33 @@ final class ClientCommand {
                                                     + "."));
             UUID id = Uuid7.of(InstantSource.system().millis(), new SecureRandom());
             Resource resource = client.toResource(id);
-            Enrolment.Enrolled enrolled =
-                    Enrolment.add(cluster, resource, key.toResource(), clusterDir, passphraseFile);
+            ResourceView added = ResourceView.of(resource, 0);
+            ClientKeys keys =
+                    Enrolment.firstKeys(cluster, resource, key.toResource(), passphraseFile);
+            if (invite
+                    || Endpoint.parse(
+                                    FieldOptions.given(spec, Kind.CLIENT)
+                                            .getOrDefault("address", name))
+                            .port()
+                            .isEmpty()) {
+                Saved<Inviting.Agents> invited =
+                        new Inviting(cluster, validity).agents(added, keys, BOTH);
+                boolean lacksStandIn =
+                        client.drAddress().isEmpty() && !cluster.context().nodes(Site.DR).isEmpty();
+                output.saved(
+                        invited,
+                        "Client "
+                                + name
+                                + " is added. "
+                                + invited.result().text()
+                                + (lacksStandIn
+                                        ? "While DR is active it is SUSPENDED, unless it gets a stand-in there: holdfast client enrol "
+                                                + name
+                                                + " --dr-address HOST\n"
+                                        : ""));
+                return ExitCode.DONE;
+            }
+            Enrolment.Enrolled enrolled = Enrolment.enrol(cluster, clusterDir, added, keys);
             Map<String, Object> result = new LinkedHashMap<>();
             result.put("client", enrolled.stored().result());
             result.put("agents", enrolled.folders().stream().map(Path::toString).toList());
@@ -199,10 +251,15 @@ final class ClientCommand {
     /** Enrols a client's agents anew. */
     @Command(
             name = "enrol",
-            description =
-                    "Give a client's agents new keys and certificates: after it was revoked, or"
-                            + " when its folder is lost. The old keys stay good unless it was revoked before.",
-            footer = {"", "Example: holdfast client enrol crit --passphrase-file passphrase.txt"})
+            description = {
+                "Print new lines to paste for a client's agents, and give it a new secret: after it was revoked, or a line has expired. The old keys stay good unless it was revoked before.",
+                "With --site or --dr-address: for one agent alone, while the other goes on as it is."
+            },
+            footer = {
+                "",
+                "Example: holdfast client enrol crit --passphrase-file passphrase.txt",
+                "         holdfast client enrol db1 --dr-address db1.dr.example"
+            })
     static final class Enrol extends ApiCommand {
         @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
         private String name = "";
@@ -219,19 +276,82 @@ final class ClientCommand {
                 description = "First line: the passphrase that opens the data key. Default: ask.")
         private @Nullable Path passphraseFile;
 
+        @Option(
+                names = "--site",
+                paramLabel = "SITE",
+                description = "Only its agent at local, or at dr.")
+        private @Nullable String site;
+
+        @Option(
+                names = "--dr-address",
+                paramLabel = "HOST[:PORT]",
+                description = "Give it a stand-in at DR, at this address.")
+        private @Nullable String drAddress;
+
+        @Option(
+                names = "--folder",
+                description = "Write the folders of all its agents here, in the place of lines.")
+        private boolean folder;
+
+        @Mixin private Validity validity = new Validity();
+
+        /** The one site that is meant, if not all are. */
+        private Optional<Site> only(ClusterClient cluster, Resource client) {
+            if (site == null && drAddress == null) {
+                return Optional.empty();
+            }
+            Site one = site == null ? Site.DR : Site.ofWord(site);
+            if (folder || one == Site.WITNESS || (one == Site.LOCAL && drAddress != null)) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "These options do not go together.",
+                        "Give one of --site local, --site dr, --dr-address and --folder.");
+            }
+            if (one == Site.DR && ClientResource.of(client).drAddress().isEmpty()) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "Client " + client.name() + " has no address at DR.",
+                        "Give it one with --dr-address.");
+            }
+            Optional<Instant> revoked =
+                    Revoking.known(cluster).until(PeerIdentity.AGENT + "/" + client.id());
+            if (revoked.isPresent()
+                    && BOTH.stream()
+                            .flatMap(s -> RecordedKey.of(client, s).stream())
+                            .noneMatch(k -> k.since().isAfter(revoked.get()))) {
+                throw new Problem(
+                        ExitCode.REFUSED,
+                        "Client " + client.name() + " was revoked: a thief may know its secret.",
+                        "Give all its agents a new one: holdfast client enrol " + client.name());
+            }
+            return Optional.of(one);
+        }
+
         @Override
         int run(ClusterClient cluster, Output output) throws Exception {
             ResourceView read = named(cluster, Resource.Type.CLIENT, name);
+            if (drAddress != null) {
+                read = read.with("drAddress", withPort(drAddress));
+            }
             Resource client = read.toResource();
             Resource key =
                     named(cluster, Resource.Type.DOMAIN_KEY, ClientResource.of(client).domainKey())
                             .toResource();
-            Enrolment.Enrolled enrolled =
-                    Enrolment.enrol(
-                            cluster,
-                            clusterDir,
-                            read,
-                            Enrolment.byPassphrase(client, key, passphraseFile));
+            Optional<Site> only = only(cluster, client);
+            ClientKeys keys = Enrolment.byPassphrase(client, key, passphraseFile, only.isEmpty());
+            if (!folder) {
+                Saved<Inviting.Agents> invited =
+                        new Inviting(cluster, validity)
+                                .agents(read, keys, only.map(List::of).orElse(BOTH));
+                output.saved(
+                        invited,
+                        invited.result().text()
+                                + (invited.result().join().size() > 1
+                                        ? "Paste both: an agent with the old secret cannot read what the other backs up with the new one.\n"
+                                        : ""));
+                return ExitCode.DONE;
+            }
+            Enrolment.Enrolled enrolled = Enrolment.enrol(cluster, clusterDir, read, keys);
             output.saved(
                     enrolled.stored()
                             .with(enrolled.folders().stream().map(Path::toString).toList()),

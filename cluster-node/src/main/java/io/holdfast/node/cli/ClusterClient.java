@@ -87,7 +87,7 @@ final class ClusterClient implements AutoCloseable {
     private final HttpClient pool;
     private final Consumer<String> notes;
 
-    private ClusterClient(OperatorContext context, TlsMaterial tls, Consumer<String> notes) {
+    ClusterClient(OperatorContext context, TlsMaterial tls, Consumer<String> notes) {
         this.notes = notes;
         this.context = context;
         this.tls = tls;
@@ -367,7 +367,7 @@ final class ClusterClient implements AutoCloseable {
                             + " lists no node of site "
                             + site.word()
                             + ".",
-                    "Give one that does with --context, or name the other site with --site. A cluster of one site has nowhere to fail over to.");
+                    "Name one with --host, or the other site with --site. A cluster of one site has nowhere to fail over to.");
         }
         if (!nodes.get(0).answered()) {
             if (nodes.get(0).silent()) {

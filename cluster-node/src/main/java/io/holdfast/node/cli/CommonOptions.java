@@ -36,7 +36,21 @@ final class CommonOptions {
         String environment = System.getenv("HOLDFAST_CONTEXT");
         return environment != null && !environment.isBlank()
                 ? Path.of(environment)
-                : Path.of(System.getProperty("user.home", "."), ".config/holdfast/context.json");
+                : usualFolder().resolve("context.json");
+    }
+
+    /** The folder whose context needs no naming. */
+    static Path usualFolder() {
+        return Path.of(System.getProperty("user.home", "."), ".config/holdfast");
+    }
+
+    /** What to type first with a new context. */
+    static String howToUse(Path file) {
+        return "Try it: "
+                + (file.equals(new CommonOptions().contextFile())
+                        ? ""
+                        : "export HOLDFAST_CONTEXT=" + file + " ; ")
+                + "holdfast status";
     }
 
     /** Whether there is one. */
@@ -52,9 +66,9 @@ final class CommonOptions {
             throw new Problem(
                     ExitCode.USAGE,
                     "There is no operator's context at " + file + ".",
-                    "Name the one that init wrote: --context DIR/operator/context.json. On another"
-                            + " machine, at DR for one, have a folder of your own, which"
-                            + " 'holdfast operator add NAME' makes where there is a context.");
+                    "Name the one that init wrote: --context DIR/operator/context.json. On another machine,"
+                            + " 'holdfast operator add NAME' prints a line where there is a context. Where none is left, on a"
+                            + " node, with the passphrase: holdfast operator recover NAME --config FILE");
         }
         try {
             return OperatorContext.read(file);

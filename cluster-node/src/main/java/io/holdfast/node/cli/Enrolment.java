@@ -2,14 +2,16 @@ package io.holdfast.node.cli;
 
 import io.holdfast.agent.pki.Pem;
 import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.ClientEnrolment;
+import io.holdfast.node.init.ClientSecrets;
+import io.holdfast.node.init.DomainSecret;
 import io.holdfast.node.init.DomainShare;
-import io.holdfast.replication.state.Command;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Resource;
@@ -29,28 +31,19 @@ import org.jspecify.annotations.Nullable;
 final class Enrolment {
     private Enrolment() {}
 
-    /** Adds a client with what this operator has: a share of its dedup domain, or the passphrase. */
-    static Enrolled add(
+    /** The keys of a new client, by what this operator has: a share of its dedup domain, or the passphrase. */
+    static ClientKeys firstKeys(
             ClusterClient cluster,
             Resource client,
             Resource domainKey,
-            @Nullable Path clusterDir,
             @Nullable Path passphraseFile)
             throws IOException {
         Optional<DomainShare> share =
                 DomainShare.load(
                         cluster.context().identity(), DomainKeyResource.of(domainKey).domain());
         return passphraseFile == null && share.isPresent()
-                ? enrol(
-                        cluster,
-                        clusterDir,
-                        ResourceView.of(client, Command.NEW),
-                        a -> a.seal(share.get()))
-                : enrol(
-                        cluster,
-                        clusterDir,
-                        ResourceView.of(client, Command.NEW),
-                        byPassphrase(client, domainKey, passphraseFile));
+                ? share.get().newClient(client.id(), new SecureRandom())
+                : byPassphrase(client, domainKey, passphraseFile, true);
     }
 
     record Enrolled(Saved<ResourceView> stored, List<Path> folders) {}
@@ -65,31 +58,31 @@ final class Enrolment {
         return text.toString();
     }
 
-    /** Gives the agents the keys of their client's data. */
-    @FunctionalInterface
-    interface Sealing {
-        void seal(ClientEnrolment.Agents agents) throws IOException;
-    }
-
-    static Sealing byPassphrase(
-            Resource client, Resource domainKey, @Nullable Path passphraseFile) {
-        return agents -> {
-            char[] passphrase = Passphrases.read(passphraseFile, false);
-            try {
-                agents.seal(client, DomainKeyResource.of(domainKey), passphrase);
-            } catch (WrongPassphrase e) {
-                throw new Problem(
-                        ExitCode.FAILED,
-                        "The passphrase does not open domain key "
-                                + domainKey.name()
-                                + "; client "
-                                + client.name()
-                                + " was not enrolled.",
-                        "Use the passphrase that init was given.");
-            } finally {
-                Arrays.fill(passphrase, '\0');
-            }
-        };
+    /** @param rotate whether the client gets a new secret */
+    static ClientKeys byPassphrase(
+            Resource client, Resource domainKey, @Nullable Path passphraseFile, boolean rotate)
+            throws IOException {
+        DomainKeyResource key = DomainKeyResource.of(domainKey);
+        char[] passphrase = Passphrases.read(passphraseFile, false);
+        try {
+            return ClientSecrets.open(
+                    client,
+                    key.domain(),
+                    DomainSecret.open(key, passphrase),
+                    rotate,
+                    new SecureRandom());
+        } catch (WrongPassphrase e) {
+            throw new Problem(
+                    ExitCode.FAILED,
+                    "The passphrase does not open domain key "
+                            + domainKey.name()
+                            + "; client "
+                            + client.name()
+                            + " was not enrolled.",
+                    "Use the passphrase that init was given.");
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
     }
 
     /**
@@ -100,7 +93,7 @@ final class Enrolment {
      *     of two new secrets the record would keep one, and backups made with the other could not be recovered
      */
     static Enrolled enrol(
-            ClusterClient cluster, @Nullable Path clusterDir, ResourceView read, Sealing sealing)
+            ClusterClient cluster, @Nullable Path clusterDir, ResourceView read, ClientKeys keys)
             throws IOException {
         Resource client = read.toResource();
         Instant now = InstantSource.system().instant().truncatedTo(ChronoUnit.SECONDS);
@@ -113,7 +106,7 @@ final class Enrolment {
                         .begin(client.id(), ClientResource.of(client));
         boolean isNew = false;
         try {
-            sealing.seal(agents);
+            agents.seal(keys);
             isNew =
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
                             .noneMatch(r -> r.id().equals(client.id()));

@@ -4,9 +4,16 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.init.ClusterPlan;
+import io.holdfast.node.init.OperatorContext;
+import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
+import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -15,13 +22,14 @@ import picocli.CommandLine.Option;
 @Command(
         name = "failover",
         description = {
-            "Take over at the DR site because the active one is lost. No passphrase is needed.",
+            "Take over at the DR site because the active one is lost. An operator needs no passphrase.",
             "What had not reached the DR site is listed in the loss ledger."
         },
         footer = {
             "",
             "Example: holdfast failover --dry-run",
-            "         holdfast failover --yes --json"
+            "         holdfast failover --yes --json",
+            "         holdfast failover --config /srv/holdfast/nodes/d1/node.yml"
         })
 final class FailoverCommand extends ApiCommand {
     @Option(names = "--force", description = "Although the active site was seen alive.")
@@ -39,9 +47,53 @@ final class FailoverCommand extends ApiCommand {
             description = "The site that takes over. Default: ${DEFAULT-VALUE}.")
     private String site = "";
 
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description =
+                    "On a node, without any operator's context: its node.yml. Needs the passphrase.")
+    private @Nullable Path config;
+
+    @Option(
+            names = "--passphrase-file",
+            paramLabel = "FILE",
+            description = "With --config. First line: the passphrase. Default: ask.")
+    private @Nullable Path passphraseFile;
+
+    @Option(
+            names = "--host",
+            paramLabel = "HOST",
+            description =
+                    "A node of that site, where the context is older than the site and does not list it.")
+    private @Nullable String host;
+
+    @Override
+    ClusterClient connect() throws Exception {
+        if (config == null) {
+            return super.connect();
+        }
+        char[] passphrase = Passphrases.read(passphraseFile, false);
+        try {
+            return Rescue.open(config, passphrase).client(output()::note);
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
+    }
+
     @Override
     int run(ClusterClient cluster, Output output) {
         Site to = Site.ofWord(site);
+        if (host != null) {
+            Endpoint given = Endpoint.parse(host);
+            Endpoint rest = Endpoint.of(given.host(), given.port().orElse(ClusterPlan.REST));
+            Optional.ofNullable(
+                            cluster.look(List.of(new OperatorContext.Node(host, to, rest)))
+                                    .getFirst()
+                                    .api()
+                                    .health()
+                                    .sites())
+                    .ifPresent(cluster::learn);
+        }
         List<ClusterClient.Seen> nodes = cluster.standby(to);
         ClusterClient.Seen node = nodes.get(0);
         PreflightView preflight = node.api().failoverPreflight();
@@ -87,6 +139,10 @@ final class FailoverCommand extends ApiCommand {
                                 () -> node.api().failover(request),
                                 FailoverView::steps);
         output.result(view, Failovers.show(view));
+        if (config != null) {
+            output.note(
+                    "For all other commands: holdfast operator recover NAME --config " + config);
+        }
         return ExitCode.DONE;
     }
 }

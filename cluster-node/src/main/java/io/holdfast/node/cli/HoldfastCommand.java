@@ -61,6 +61,8 @@ public final class HoldfastCommand implements Runnable {
                     ApplyCommand.class,
                     NodeCommand.class,
                     OperatorCommand.class,
+                    JoinCommand.class,
+                    InvitationCommand.class,
                     KeyCommand.class,
                     CertificatesCommand.class,
                     ReplicationCommand.class,

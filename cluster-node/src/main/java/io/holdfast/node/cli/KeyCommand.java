@@ -89,7 +89,7 @@ final class KeyCommand {
         return table.toString();
     }
 
-    private static DomainSecret open(DomainKeyResource key, char[] passphrase) throws IOException {
+    static DomainSecret open(DomainKeyResource key, char[] passphrase) throws IOException {
         try {
             return DomainSecret.open(key, passphrase);
         } catch (WrongPassphrase e) {

@@ -4,6 +4,7 @@ import io.holdfast.agent.FileAccess;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.init.Keepsakes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +33,11 @@ final class Members {
         return clusterDir == null ? ofContext : clusterDir;
     }
 
+    /** The issuer as it lies there, to be passed on. */
+    Keepsakes sealed(Path ofContext) throws IOException {
+        return Keepsakes.issuer(clusterDir(ofContext));
+    }
+
     /** Asks for the passphrase and opens the issuer. */
     CertificateAuthority open(Path ofContext) throws IOException {
         Path folder = ClusterFiles.members(clusterDir(ofContext));
@@ -44,6 +50,15 @@ final class Members {
         }
         char[] passphrase = Passphrases.read(passphraseFile, false);
         try {
+            return open(folder, passphrase);
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
+    }
+
+    /** Opens the issuer in its own folder. The caller wipes the passphrase. */
+    static CertificateAuthority open(Path folder, char[] passphrase) throws IOException {
+        try {
             return CertificateAuthority.open(
                     folder, passphrase, InstantSource.system(), new SecureRandom());
         } catch (WrongPassphrase e) {
@@ -51,8 +66,6 @@ final class Members {
                     ExitCode.FAILED,
                     "The passphrase does not open the issuer in " + folder + "; nothing was done.",
                     "Use the passphrase that init was given.");
-        } finally {
-            Arrays.fill(passphrase, '\0');
         }
     }
 }

@@ -2,9 +2,13 @@ package io.holdfast.node.cli;
 
 import io.holdfast.agent.FileAccess;
 import io.holdfast.node.api.CertificateView;
+import io.holdfast.node.api.Saved;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.init.Invitation;
 import io.holdfast.node.init.NodeEnrolment;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Site;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -12,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Nodes: which there are, and who of them is trusted. */
@@ -26,7 +31,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast node revoke l2 --reason 'disk was stolen'"})
 final class NodeCommand {
-    private static StatusView.Member named(StatusView status, String node) {
+    static StatusView.Member named(StatusView status, String node) {
         return status.members().stream()
                 .filter(m -> m.node().equals(node))
                 .findFirst()
@@ -141,19 +146,43 @@ final class NodeCommand {
     @Command(
             name = "enrol",
             description =
-                    "Give a node new keys and certificates, in its folder below the one that init"
-                            + " made. Bring them to its machine and start it again.",
+                    "Print the line with which a node makes itself new keys: after it was revoked, on a new machine, or when its first line has expired.",
             footer = {"", "Example: holdfast node enrol l2 --passphrase-file passphrase.txt"})
     static final class Enrol extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast status.")
         private String node = "";
 
         @Mixin private Members members = new Members();
+        @Mixin private Validity validity = new Validity();
+
+        @Option(
+                names = "--folder",
+                description =
+                        "Write the keys here instead, into its folder below the one that init made. Needs no active site.")
+        private boolean folder;
 
         @Override
         int run(ClusterClient cluster, Output output) throws Exception {
-            requireKnown(cluster, node);
+            StatusView.Member member = named(cluster.read(api -> api.status()), node);
             Path dir = cluster.context().clusterDir();
+            if (!folder) {
+                Inviting inviting = new Inviting(cluster, validity);
+                boolean neverRan =
+                        !member.reachable()
+                                && inviting.untaken("node/" + node)
+                                        .filter(i -> i.more().containsKey(Invitation.FIRST))
+                                        .isPresent();
+                Saved<JoinLine> invited =
+                        inviting.node(
+                                node,
+                                Site.ofWord(member.site()),
+                                Endpoint.parse(member.address()).host(),
+                                members.open(dir),
+                                members.sealed(dir),
+                                neverRan);
+                output.saved(invited, invited.result().text());
+                return ExitCode.DONE;
+            }
             Path file = ClusterFiles.node(members.clusterDir(dir), node).resolve("node.yml");
             FileAccess.requireReadable(file);
             if (!Files.isRegularFile(file)) {

@@ -8,13 +8,13 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.init.ClusterFiles;
 import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.init.OperatorFolder;
 import io.holdfast.standard.OperatorResource;
 import io.holdfast.standard.Resource;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,12 +33,25 @@ import picocli.CommandLine.Parameters;
         description = "Operators: who may command this cluster.",
         subcommands = {
             OperatorCommand.Add.class,
+            OperatorRecoverCommand.class,
             OperatorCommand.Revoke.class,
             OperatorCommand.Listing.class
         },
         footer = {"", "Example: holdfast operator list"})
 final class OperatorCommand {
-    private static Optional<ResourceView> recorded(ClusterClient cluster, String name) {
+    /** Lists an operator, with the end of his certificate. */
+    static Saved<ResourceView> record(
+            ClusterClient cluster, UUID id, String name, X509Certificate certificate) {
+        Resource resource =
+                new OperatorResource(
+                                name,
+                                certificate.getNotAfter().toInstant().toString(),
+                                cluster.context().operator())
+                        .toResource(id);
+        return cluster.write(api -> api.putResource(ResourceView.of(resource, -1)));
+    }
+
+    static Optional<ResourceView> recorded(ClusterClient cluster, String name) {
         return cluster.read(api -> api.resources(Resource.Type.OPERATOR.word())).stream()
                 .filter(r -> r.name().equals(name))
                 .findFirst();
@@ -48,8 +61,7 @@ final class OperatorCommand {
     @Command(
             name = "add",
             description =
-                    "Make another operator: a folder with a context, a certificate, and the sealed"
-                            + " issuer, which the passphrase opens. Give it to that person alone.",
+                    "Make another operator: print the line with which that person makes a key, and gets a context and the sealed issuer. Give it to that person alone.",
             footer = {"", "Example: holdfast operator add ada --passphrase-file passphrase.txt"})
     static final class Add extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "Stands in the audit.")
@@ -58,10 +70,11 @@ final class OperatorCommand {
         @Option(
                 names = "--folder",
                 paramLabel = "DIR",
-                description = "A new folder. Default: operators/NAME in the cluster's folder.")
+                description = "Write it all into this new folder instead, to be carried there.")
         private @Nullable Path folder;
 
         @Mixin private Members members = new Members();
+        @Mixin private Validity validity = new Validity();
 
         @Override
         int run(ClusterClient cluster, Output output) throws Exception {
@@ -69,7 +82,10 @@ final class OperatorCommand {
             Optional<ResourceView> before = recorded(cluster, name);
             Revocations revocations = Revoking.known(cluster);
             String subject = PeerIdentity.OPERATOR + "/" + name;
-            if (before.isPresent() && revocations.until(subject).isEmpty()) {
+            Inviting inviting = new Inviting(cluster, validity);
+            if (before.isPresent()
+                    && revocations.until(subject).isEmpty()
+                    && inviting.untaken(subject).isEmpty()) {
                 throw new Problem(
                         ExitCode.FAILED,
                         "There is an operator " + name + " already.",
@@ -77,8 +93,14 @@ final class OperatorCommand {
                                 + name);
             }
             Path dir = members.clusterDir(context.clusterDir());
-            Path home = folder == null ? ClusterFiles.operator(dir, name) : folder;
+            Path home = folder;
             CertificateAuthority issuer = members.open(context.clusterDir());
+            UUID id = before.map(ResourceView::id).orElseGet(Jobs::newId);
+            if (home == null) {
+                Saved<JoinLine> invited = inviting.operator(name, id, issuer, members.sealed(dir));
+                output.saved(invited, "Operator " + name + " is added. " + invited.result().text());
+                return ExitCode.DONE;
+            }
             Credentials credentials =
                     issuer.enrol(
                             PeerIdentity.OPERATOR,
@@ -91,16 +113,9 @@ final class OperatorCommand {
                             ClusterInit.MEMBER_VALIDITY,
                             List.of());
             Path file = OperatorFolder.write(home, context, name, credentials, dir);
-            UUID id = before.map(ResourceView::id).orElseGet(Jobs::newId);
-            Resource resource =
-                    new OperatorResource(
-                                    name,
-                                    credentials.chain().get(0).getNotAfter().toInstant().toString(),
-                                    context.operator())
-                            .toResource(id);
             Saved<ResourceView> saved;
             try {
-                saved = cluster.write(api -> api.putResource(ResourceView.of(resource, -1)));
+                saved = record(cluster, id, name, credentials.chain().getFirst());
             } catch (ApiException e) {
                 if (e.kind() != ApiException.Kind.UNKNOWN) {
                     OperatorFolder.delete(home);

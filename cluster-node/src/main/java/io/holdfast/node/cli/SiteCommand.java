@@ -1,6 +1,9 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.agent.pki.Pem;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.holdfast.agent.join.Newcomer;
+import io.holdfast.agent.join.Token;
+import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.node.api.GcView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
@@ -8,24 +11,24 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.api.SitesView;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.init.Keepsakes;
+import io.holdfast.node.init.MemberJoin;
 import io.holdfast.node.init.NodeEnrolment;
-import io.holdfast.node.init.NodeFolder;
-import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.NodeAddress;
-import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.KeyPair;
+import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -72,9 +75,33 @@ final class SiteCommand {
         private List<String> hosts = List.of();
 
         @Mixin private Members members = new Members();
+        @Mixin private Validity validity = new Validity();
+
+        @Option(
+                names = "--folder",
+                description = "Write the nodes' folders here instead, to be carried there.")
+        private boolean folder;
+
+        private record Added(@JsonUnwrapped SitesView sites, List<JoinLine> join) {}
+
+        /** Joins here in the node's place. @return its {@code node.yml} */
+        private static Path write(Path dir, String node, JoinLine line, Output output)
+                throws IOException, ConfigException {
+            Path home = ClusterFiles.node(dir, node);
+            if (Files.exists(home)) {
+                Files.move(
+                        home, home.resolveSibling(node + ".before-" + System.currentTimeMillis()));
+            }
+            Newcomer newcomer = new Newcomer(Token.parse(line.token()), dir, output::note);
+            Path config =
+                    new MemberJoin(newcomer.claim(), InstantSource.system(), new SecureRandom())
+                            .node(dir);
+            newcomer.done().ifPresent(output::note);
+            return config;
+        }
 
         @Override
-        int run(ClusterClient cluster, Output output) throws IOException {
+        int run(ClusterClient cluster, Output output) throws IOException, ConfigException {
             Site added = Site.ofWord(site);
             InitCommand.requireHosts("--host", hosts, "");
             if (hosts.isEmpty()) {
@@ -83,41 +110,28 @@ final class SiteCommand {
             }
             List<String> names = hosts.stream().map(h -> Endpoint.ofHost(h).host()).toList();
             Path dir = members.clusterDir(cluster.context().clusterDir());
-            NodeEnrolment enrolment =
-                    new NodeEnrolment(
-                            members.open(dir), Revoking.known(cluster), InstantSource.system());
-            Path first = ClusterFiles.node(dir, "l1").resolve("identity");
-            KeyPair clusterKey =
-                    new KeyPair(
-                            ClusterFiles.publicKey(first.resolve("cluster-pub.pem")),
-                            Pem.readKey(first.resolve("cluster-key.pem")));
-            int port =
-                    DeviceResource.of(
-                                    cluster.read(api -> api.resources(Resource.Type.DEVICE.word()))
-                                            .getFirst()
-                                            .toResource())
-                            .storage()
-                            .requirePort();
+            CertificateAuthority issuer = members.open(dir);
+            Keepsakes sealed = members.sealed(dir);
+            Inviting inviting = new Inviting(cluster, validity);
             Saved<Mbr> saved = change(cluster, added, names);
-            StringBuilder text =
-                    new StringBuilder(
-                            "Site "
-                                    + added.word()
-                                    + " is added. Bring each folder to its machine, and start it there:\n");
+            StringBuilder text = new StringBuilder("Site " + added.word() + " is added. ");
+            text.append(folder ? "Bring each folder to its machine, and start it there:\n" : "");
+            List<JoinLine> lines = new ArrayList<>();
             for (NodeAddress node : saved.result().nodes(added)) {
-                Path home = ClusterFiles.node(dir, node.id());
-                if (Files.exists(home)) {
-                    Files.move(
-                            home,
-                            home.resolveSibling(
-                                    node.id() + ".before-" + System.currentTimeMillis()));
+                JoinLine line =
+                        inviting.node(node.id(), added, node.host(), issuer, sealed, true).result();
+                if (folder) {
+                    text.append(
+                            "  holdfast server --config "
+                                    + write(dir, node.id(), line, output)
+                                    + "\n");
+                } else {
+                    lines.add(line);
+                    text.append(line.text());
                 }
-                Path config =
-                        new NodeFolder(saved.result(), clusterKey, node.id(), port, node.host())
-                                .write(home, enrolment, Optional.empty());
-                text.append("  holdfast server --config ").append(config).append('\n');
             }
-            output.saved(saved.with(SitesView.of(saved.result())), text.toString());
+            output.saved(
+                    saved.with(new Added(SitesView.of(saved.result()), lines)), text.toString());
             return ExitCode.DONE;
         }
     }

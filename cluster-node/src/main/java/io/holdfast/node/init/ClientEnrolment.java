@@ -1,16 +1,15 @@
 package io.holdfast.node.init;
 
+import io.holdfast.agent.AgentConfig;
 import io.holdfast.agent.AgentKeys;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.pki.Credentials;
 import io.holdfast.agent.pki.Pem;
 import io.holdfast.chunk.ClientKeys;
-import io.holdfast.chunk.WrongKey;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.Json;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.io.IOException;
@@ -22,12 +21,7 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Base64;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -37,9 +31,6 @@ import org.jspecify.annotations.Nullable;
  * keys, their certificates. Writing the resources is the caller's.
  */
 public final class ClientEnrolment {
-    /** Before the epoch of a client's own secret, which the record keeps for the recovery key. */
-    private static final String SECRET = "clientSecret.";
-
     private final Path cluster;
     private final X509Certificate root;
     private final SecureRandom random;
@@ -109,14 +100,7 @@ public final class ClientEnrolment {
             Pem.writeKey(agent.identity().resolve("key.pem"), agent.pair().getPrivate());
             ClusterFiles.write(
                     folder.resolve("agent.json"),
-                    Json.object()
-                                    .put("clusterId", CertificateAuthority.clusterOf(root))
-                                    .put("dataDir", "data")
-                                    .put("identityDir", "identity")
-                                    .put("listen", address.toString())
-                                    .build()
-                                    .pretty()
-                            + "\n");
+                    AgentConfig.first(CertificateAuthority.clusterOf(root), address));
         }
 
         /** The folders. */
@@ -135,40 +119,23 @@ public final class ClientEnrolment {
          */
         public void seal(Resource resource, DomainKeyResource key, char[] passphrase)
                 throws IOException, WrongPassphrase {
-            DomainSecret domain = DomainSecret.open(key, passphrase);
-            SortedMap<Integer, byte[]> older = new TreeMap<>();
-            resource.optional()
-                    .forEach((field, slot) -> {
-                        if (field.startsWith(SECRET)) {
-                            older.put(
-                                    Integer.valueOf(field.substring(SECRET.length())),
-                                    Base64.getDecoder().decode(slot));
-                        }
-                    });
-            try {
-                keys =
-                        ClientKeys.recover(
-                                key.domain(),
-                                client,
-                                domain.secret(),
-                                older,
-                                domain.recoveryKey(),
-                                random);
-            } catch (WrongKey e) {
-                throw new IOException(
-                        "The record has a secret of client " + client + " that cannot be opened",
-                        e);
-            }
-            save(keys);
+            seal(
+                    ClientSecrets.open(
+                            resource,
+                            key.domain(),
+                            DomainSecret.open(key, passphrase),
+                            true,
+                            random));
         }
 
         /** The same for a client that is new: without the passphrase, there is nothing older to open. */
         public void seal(DomainShare share) throws IOException {
-            keys = share.newClient(client, random);
-            save(keys);
+            seal(share.newClient(client, random));
         }
 
-        private void save(ClientKeys made) throws IOException {
+        /** The same with keys that are made. */
+        public void seal(ClientKeys made) throws IOException {
+            keys = made;
             for (Agent agent : all) {
                 AgentKeys.save(made, agent.identity());
             }
@@ -180,29 +147,17 @@ public final class ClientEnrolment {
          * @param since when they are enrolled: after what was revoked before
          */
         public Resource recorded(Resource resource, Instant since) {
-            Map<String, String> optional = new LinkedHashMap<>(resource.optional());
-            if (keys != null) {
-                optional.put(
-                        SECRET + keys.epoch(),
-                        Base64.getEncoder().encodeToString(keys.recoverySlot()));
-            }
+            Resource next = keys == null ? resource : ClientSecrets.recorded(resource, keys);
             for (Agent agent : all) {
-                optional.put(
-                        RecordedKey.field(agent.site()),
-                        new RecordedKey(
-                                        since.truncatedTo(ChronoUnit.SECONDS),
-                                        agent.pair().getPublic())
-                                .print());
+                next =
+                        next.withOptional(
+                                RecordedKey.field(agent.site()),
+                                new RecordedKey(
+                                                since.truncatedTo(ChronoUnit.SECONDS),
+                                                agent.pair().getPublic())
+                                        .print());
             }
-            return new Resource(
-                    resource.id(),
-                    resource.domain(),
-                    resource.category(),
-                    resource.name(),
-                    resource.type(),
-                    resource.info(),
-                    resource.catalog(),
-                    optional);
+            return next;
         }
 
         /** Third step, once the record has the keys: writes the certificates. */

@@ -38,11 +38,6 @@ public final class ClusterFiles {
         return cluster.resolve("nodes").resolve(node);
     }
 
-    /** The folder of a further operator. */
-    public static Path operator(Path cluster, String name) {
-        return cluster.resolve("operators").resolve(name);
-    }
-
     /** The folder of an agent, for example {@code crit-local}. */
     public static Path agent(Path cluster, String name) {
         return cluster.resolve("agents/" + name);

@@ -47,7 +47,8 @@ import java.util.stream.Collectors;
  * DIR/mbr.json                          Master Backup Record, signed with the cluster's key
  * DIR/resources.json                    what the first leader loads
  * DIR/nodes/ID/node.yml, mbr.json, resources.json (local nodes), data/role.json,
- *              identity/, storage-identity/, rehearsal-identity/, issuer/ (certifies agents alone)
+ *              identity/, storage-identity/, rehearsal-identity/, issuer/ (certifies agents alone),
+ *              ca/ (a copy of the sealed one, so that it outlives a site)
  * DIR/operator/context.json, identity/  for the command
  * DIR/agents/NAME-local, NAME-dr        later, by client add
  * </pre>
@@ -144,6 +145,7 @@ public final class ClusterInit {
                                 ClusterFiles.node(folder, node.id()),
                                 enrolment,
                                 site == Site.LOCAL ? Optional.of(seed) : Optional.empty());
+                Keepsakes.issuer(folder).at(site).save(ClusterFiles.node(folder, node.id()));
                 if (site != Site.WITNESS) {
                     contextNodes.add(
                             new OperatorContext.Node(

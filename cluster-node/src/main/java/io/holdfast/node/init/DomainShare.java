@@ -83,7 +83,7 @@ public final class DomainShare {
     }
 
     /** The keys of a client that is new in this domain. */
-    ClientKeys newClient(UUID client, SecureRandom random) {
+    public ClientKeys newClient(UUID client, SecureRandom random) {
         return ClientKeys.create(domain, client, secret, recoveryKey, random);
     }
 }

@@ -79,6 +79,19 @@ public final class NodeEnrolment {
                 .save(folder);
     }
 
+    /** With a node's deputy: all that it certifies begins when it does. */
+    static NodeEnrolment byDeputy(CertificateAuthority deputy) {
+        return new NodeEnrolment(
+                deputy,
+                Revocations.NONE,
+                InstantSource.fixed(
+                        deputy.chain()
+                                .getFirst()
+                                .getNotBefore()
+                                .toInstant()
+                                .plus(CertificateAuthority.EARLY)));
+    }
+
     private Instant begin(String subject) {
         return revocations.begin(subject, clock.instant().minus(CertificateAuthority.EARLY));
     }

@@ -113,7 +113,12 @@ public record OperatorContext(
      * @throws FormatException with the place
      */
     public static OperatorContext read(Path file) throws IOException {
-        JsonView root = Json.parse(Files.readString(file)).view();
+        return parse(Files.readString(file), file);
+    }
+
+    /** The context that a file with this text would be. */
+    static OperatorContext parse(String text, Path file) {
+        JsonView root = Json.parse(text).view();
         if (root.intValue(VERSION) != 1) {
             throw root.get(VERSION).refuse("version 1");
         }

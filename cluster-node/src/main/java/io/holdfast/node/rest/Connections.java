@@ -8,6 +8,7 @@ import io.micronaut.context.event.BeanCreatedEvent;
 import io.micronaut.context.event.BeanCreatedEventListener;
 import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer;
+import io.micronaut.http.server.netty.NettyServerCustomizer.ChannelRole;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -79,7 +80,7 @@ final class Connections
     }
 
     /** What a listener reads are new connections. */
-    private static final class Door extends ChannelInboundHandlerAdapter {
+    static final class Door extends ChannelInboundHandlerAdapter {
         @Override
         public void channelRead(ChannelHandlerContext context, Object connection) {
             Channel channel = (Channel) connection;
@@ -93,7 +94,7 @@ final class Connections
     }
 
     /** At once: {@code channel.close()} asks TLS, which waits for a peer that says nothing. */
-    private static void cut(Channel channel) {
+    static void cut(Channel channel) {
         ChannelHandlerContext first = channel.pipeline().firstContext();
         var _ = first == null ? channel.close() : first.close();
     }

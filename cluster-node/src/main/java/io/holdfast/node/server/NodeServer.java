@@ -31,10 +31,12 @@ import io.holdfast.node.record.MbrFile;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.rehearsal.Rehearsals;
+import io.holdfast.node.rest.JoinDoor;
 import io.holdfast.node.rest.RestServer;
 import io.holdfast.node.rest.TlsIdentity;
 import io.holdfast.node.service.Attention;
 import io.holdfast.node.service.Certificates;
+import io.holdfast.node.service.Invitations;
 import io.holdfast.node.service.LeaderView;
 import io.holdfast.node.service.Metrics;
 import io.holdfast.node.service.NodeService;
@@ -531,6 +533,9 @@ final class NodeServer implements AutoCloseable {
         care.ifPresent(StoreCare::start);
         certificates.start(controller.tempo());
         own(RestServer.start(config, tls, (NodeApi) api, alarms));
+        if (site != Site.WITNESS) {
+            own(JoinDoor.open(config, tls, Invitations.of(config, tls, api, alarms, clock)));
+        }
         own(rehearsals);
     }
 

@@ -58,6 +58,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -139,6 +140,10 @@ public final class NodeService implements NodeApi {
         this.nodes = nodes;
     }
 
+    Invitations.Book book() {
+        return serving.book();
+    }
+
     /** @throws ApiException UNAVAILABLE while this node has not received the cluster's record */
     private RecordView lookup() {
         if (!log.state().isSeeded()) {
@@ -185,6 +190,9 @@ public final class NodeService implements NodeApi {
 
     @Override
     public Saved<ResourceView> putResource(ResourceView view) {
+        if (view.type().equals(Resource.Type.INVITATION.word())) {
+            return serving.saveAnyway(l -> l.putResource(view), () -> resources.put(view));
+        }
         return serving.save(
                 "the write of " + view.type() + " " + view.name(),
                 leader -> leader.putResource(view),

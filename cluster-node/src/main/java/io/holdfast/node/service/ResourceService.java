@@ -6,6 +6,7 @@ import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.init.Invitation;
 import io.holdfast.node.lifetime.Garbage;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.RecordView;
@@ -59,11 +60,19 @@ final class ResourceService {
                                     Comparator.comparing(
                                                     (VersionedResource r) -> r.resource().type())
                                             .thenComparing(r -> r.resource().name()))
-                            .map(r -> ResourceView.of(r.resource(), r.version()))
+                            .map(ResourceService::listed)
                             .toList();
         } catch (FormatException e) {
             throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
         }
+    }
+
+    /** A parcel leaves by the door alone: else an old token and any operator's account would open it. */
+    private static ResourceView listed(VersionedResource stored) {
+        ResourceView view = ResourceView.of(stored.resource(), stored.version());
+        return stored.resource().type() == Resource.Type.INVITATION
+                ? view.without(Invitation.PARCEL).without(Invitation.SCRIPT)
+                : view;
     }
 
     List<ClientView> clients() {
@@ -110,6 +119,9 @@ final class ResourceService {
                         ApiException.Kind.USAGE,
                         "Refused: revocations are signed by who revokes",
                         "See: holdfast client revoke --help");
+            }
+            if (resource.type() == Resource.Type.INVITATION) {
+                var _ = Invitation.of(resource);
             }
             Resource read = ResourceFields.canonical(resource);
             if (read.type() == Resource.Type.CLIENT) {

@@ -7,8 +7,11 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.record.Acknowledgements;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.site.SiteController;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.Command;
 import io.holdfast.standard.Endpoint;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -80,6 +83,27 @@ final class Serving {
 
     <T> Saved<T> saved(boolean binds, ClusterLog.Did<T> did) {
         return acks.saved(did.lineage(), did.index(), binds, did.result());
+    }
+
+    /** The record for those who join. No policy stands in their way: a node may join to make it hold again. */
+    Invitations.Book book() {
+        return new Invitations.Book() {
+            @Override
+            public ClusterState state() {
+                return log.state();
+            }
+
+            @Override
+            public boolean serves() {
+                return site.serves();
+            }
+
+            @Override
+            public void write(List<Command> commands) {
+                site.tempo().stir();
+                var _ = saved(false, log.noting(() -> commands.stream().map(log::submit).toList()));
+            }
+        };
     }
 
     private final class Leadership implements AtLeader.Site {

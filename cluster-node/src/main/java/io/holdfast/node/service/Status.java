@@ -256,7 +256,7 @@ public final class Status {
         return new StatusView.Member(
                 node.id(),
                 site.word(),
-                node.host() + ":" + node.restPort(),
+                node.rest().toString(),
                 reachable,
                 role,
                 leader,

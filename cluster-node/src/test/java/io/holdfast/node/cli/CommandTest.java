@@ -1329,7 +1329,15 @@ class CommandTest {
     @Test
     void aNewClientNeedsNoPassphrase() throws Exception {
         assertThat(
-                        asked(withPassphrase("operator", "add", "bea", "--passphrase-file", "FILE"))
+                        asked(
+                                        withPassphrase(
+                                                "operator",
+                                                "add",
+                                                "bea",
+                                                "--folder",
+                                                cluster.resolve("operators/bea").toString(),
+                                                "--passphrase-file",
+                                                "FILE"))
                                 .code())
                 .isZero();
         try (Stream<Path> files = Files.list(cluster.resolve("operators/bea/identity"))) {
@@ -1411,7 +1419,7 @@ class CommandTest {
         assertThat(r.out()).contains("Client y is revoked", "holdfast client enrol y", "Saved.");
         assertThat(LOCAL.asked)
                 .contains("revoke agent/" + before.id() + " stolen as operator operator");
-        r = asked(withPassphrase("client", "enrol", "y", "--passphrase-file", "FILE"));
+        r = asked(withPassphrase("client", "enrol", "y", "--folder", "--passphrase-file", "FILE"));
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(r.out()).contains("agents/y-local-2/agent.json");
         assertThat(LOCAL.putVersion)
@@ -1441,7 +1449,16 @@ class CommandTest {
 
     @Test
     void aSecondOperatorHasAFolderThatWorksByItself() throws Exception {
-        Result r = asked(withPassphrase("operator", "add", "ada", "--passphrase-file", "FILE"));
+        Result r =
+                asked(
+                        withPassphrase(
+                                "operator",
+                                "add",
+                                "ada",
+                                "--folder",
+                                cluster.resolve("operators/ada").toString(),
+                                "--passphrase-file",
+                                "FILE"));
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(r.out()).contains("export HOLDFAST_CONTEXT=\"$PWD/context.json\"");
         Path home = cluster.resolve("operators/ada");
@@ -1461,6 +1478,8 @@ class CommandTest {
                                 "operator",
                                 "add",
                                 "bob",
+                                "--folder",
+                                home.resolve("operators/bob").toString(),
                                 "--passphrase-file",
                                 "FILE",
                                 "--context",
@@ -1475,7 +1494,15 @@ class CommandTest {
                 .contains("Operator ada is revoked");
         assertThat(asked("operator", "revoke", "eve", "--yes").err()).contains("no operator eve");
         Path wrong = Files.writeString(temp.resolve("wrong2"), "battery staple\n");
-        r = asked("operator", "add", "eve", "--passphrase-file", wrong.toString());
+        r =
+                asked(
+                        "operator",
+                        "add",
+                        "eve",
+                        "--folder",
+                        cluster.resolve("operators/eve").toString(),
+                        "--passphrase-file",
+                        wrong.toString());
         assertThat(r.code()).isEqualTo(ExitCode.FAILED);
         assertThat(r.err()).contains("The passphrase does not open the issuer");
         assertThat(cluster.resolve("operators/eve")).doesNotExist();

@@ -6,6 +6,9 @@ import com.google.protobuf.Message;
 import io.holdfast.agent.AgentConfig;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.files.FileCache;
+import io.holdfast.agent.join.Knock;
+import io.holdfast.agent.join.Token;
+import io.holdfast.agent.pki.Keys;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
@@ -51,6 +54,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
@@ -146,6 +150,16 @@ final class Targets {
                 "127.0.0.1:6543",
                 "[fe80::1%eth0]:6543",
                 "db1.example.org");
+        Token token =
+                Token.parse(
+                        "holdfast1.agent." + "A".repeat(64) + "@backup1.example:8444,[::1]:8444");
+        SecureRandom chance = new SecureRandom();
+        text("token", Token::parse, token.print());
+        text("parcel", token::open, token.seal(Json.of("keys"), chance));
+        text(
+                "knock",
+                Knock::parse,
+                new Knock(ID, token.proof(), "mark", Keys.generate(chance).getPublic()).print());
         text("epoch", Epoch::parse, "3.dr", "1.local");
         text("retention", Retention::parse, "P30D, last 3, monthly 12", "P35D");
         ZonedDateTime now = ZonedDateTime.of(2026, 12, 17, 19, 0, 0, 0, ZoneOffset.UTC);

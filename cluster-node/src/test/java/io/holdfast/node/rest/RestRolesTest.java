@@ -69,7 +69,7 @@ class RestRolesTest {
         } finally {
             clients.values().forEach(HttpClient::close);
         }
-        table.assertPublished(call -> call.contains(" /"));
+        table.assertPublished(call -> call.contains(" /") && !call.contains(" /join/"));
     }
 
     private String cell(HttpClient client, int port, String row) throws Exception {

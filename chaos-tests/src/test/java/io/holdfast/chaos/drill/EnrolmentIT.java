@@ -1,0 +1,231 @@
+package io.holdfast.chaos.drill;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.holdfast.chaos.cluster.ClusterProcesses;
+import io.holdfast.chaos.cluster.Commands;
+import io.holdfast.chaos.cluster.InProcess;
+import io.holdfast.chaos.cluster.Programs;
+import io.holdfast.chaos.cluster.Training;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Everybody joins by the line that he was given, and local burns with every operator's folder. Real processes; needs
+ * {@code curl}, {@code tar} and {@code sha256sum}.
+ */
+class EnrolmentIT {
+    @TempDir Path temp;
+    private Path home;
+    private Path context;
+    private String passphrase;
+    private ClusterProcesses processes;
+
+    @AfterEach
+    void stop() throws IOException {
+        processes.close();
+        try (Stream<Path> pids = Files.find(temp, 4, (p, _) -> p.endsWith("agent.pid"))) {
+            for (Path pid : pids.toList()) {
+                ProcessHandle.of(Long.parseLong(Files.readString(pid).strip()))
+                        .ifPresent(ProcessHandle::destroyForcibly);
+            }
+        }
+    }
+
+    @Test
+    void allJoinByALineAndNothingOfLocalIsNeededAfterwards() throws Exception {
+        Training.prepare(System.out::println);
+        processes = new ClusterProcesses(temp.resolve("logs"), () -> {});
+        Path local = temp.resolve("local");
+        Path dr = temp.resolve("dr");
+        passphrase =
+                " --passphrase-file "
+                        + Files.writeString(temp.resolve("passphrase"), "correct horse\n");
+        Path source = Files.createDirectory(temp.resolve("source"));
+        Files.writeString(source.resolve("plan"), "of the first week");
+        install();
+        done("init " + local + " --name acme --local 127.61.1.1" + passphrase);
+        context = local.resolve("operator/context.json");
+        start(local, "l1");
+        await("key list", "main-key");
+        join(ask("operator add old" + passphrase), temp.resolve("old"));
+
+        // The first line of a new site gets lost; the second replaces it.
+        JsonNode lost = ask("site add dr --host 127.61.2.1" + passphrase);
+        JsonNode d1 = ask("node enrol d1" + passphrase);
+        assertThat(say(joining(lost, dr)).err()).contains("replaced");
+        join(d1, dr);
+        start(dr, "d1");
+        await("status", "\"SYNC\"");
+
+        // A changed program is not run, and costs no token; then the line works, once.
+        JsonNode db1 = ask("client add db1 --address 127.61.1.2 --source " + source);
+        Path archive = home.resolve("share/holdfast-agent-linux-x64.tar.gz");
+        byte[] right = Files.readAllBytes(archive);
+        Files.write(archive, new byte[1], StandardOpenOption.APPEND);
+        assertThat(paste(db1, "db1", 1)).contains("not the agent of the operator's installation");
+        assertThat(temp.resolve("db1/program")).doesNotExist();
+        Files.write(archive, right);
+        assertThat(paste(db1, "db1", 0)).contains("client db1 has joined", "It runs as process");
+        assertThat(say(joining(db1, temp.resolve("thief"))).exit()).isEqualTo(3);
+        await("status", "\"SYNC\"");
+        ask("backup db1");
+
+        // Lines that are made at local, and pasted when it is no more.
+        JsonNode standIn = ask("client enrol db1 --dr-address 127.61.2.2" + passphrase);
+        JsonNode ada = ask("operator add ada" + passphrase);
+        assertThat(ada.get("level").asText()).isEqualTo("PROTECTED");
+        processes.kill(List.of("l1"));
+        SmallCluster.deleteTree(local);
+
+        String onNode = " --config " + dr.resolve("nodes/d1/node.yml") + passphrase;
+        String recover = "operator recover bob --folder " + temp.resolve("bob") + onNode;
+        assertThat(done(recover).get("listed").asBoolean()).isFalse();
+        context = temp.resolve("bob/context.json");
+        await("failover --dry-run", "\"verdict\"");
+        context = temp.resolve("old/context.json"); // has never heard of DR
+        assertThat(say("failover --dry-run --context " + context).err()).contains("--host");
+        await("failover --dry-run --host 127.61.2.1", "\"verdict\"");
+        context = temp.resolve("bob/context.json");
+        done("failover --yes --force" + onNode);
+        assertThat(done(recover).get("listed").asBoolean()).isTrue();
+        ask("client add by-bob --source /etc");
+
+        paste(standIn, "stand-in", 0);
+        join(ada, temp.resolve("ada"));
+        context = temp.resolve("ada/context.json");
+        ask("restore db1:" + source + " --target " + temp.resolve("back"));
+        try (Stream<Path> back = Files.walk(temp.resolve("back"))) {
+            assertThat(back.filter(p -> p.endsWith("plan")).findFirst().orElseThrow())
+                    .hasContent("of the first week");
+        }
+        ask("backup db1 --wait-for local");
+
+        // After a theft, the same machine gets new keys, and its agent is started anew.
+        ask("client revoke db1 --yes");
+        assertThat(say("client enrol db1 --site dr --context " + context + passphrase).exit())
+                .isEqualTo(3);
+        paste(ask("client enrol db1" + passphrase).findValue("join").get(1), "stand-in", 0);
+        ask("backup db1 --wait-for local");
+        ask("invitation withdraw client/db1/local");
+        assertThat(ask("invitation list").findValuesAsText("invitation"))
+                .containsExactly("client/by-bob/local");
+
+        // A node on a bare machine has forgotten its promise, and must not act as if it had made
+        // none.
+        join(ask("node enrol l1" + passphrase), local);
+        assertThat(local.resolve("nodes/l1/data/role.json")).doesNotExist();
+        assertThat(local.resolve("nodes/l1/node.yml")).content().contains("storage: 6543");
+        ask("readmit --config " + local.resolve("nodes/l1/node.yml"));
+        assertThat(say("certificates renew --json --context " + context + passphrase).out())
+                .contains("node/d1", "issuer/d1", "operator/ada");
+
+        // One that has its folder keeps all but its keys.
+        Path key = dr.resolve("nodes/d1/identity/key.pem");
+        String before = Files.readString(key);
+        join(ask("node enrol d1" + passphrase), dr);
+        assertThat(Files.readString(key)).isNotEqualTo(before);
+        assertThat(dr.resolve("nodes/d1/data/role.json")).content().contains("ACTIVE");
+    }
+
+    /** An installation whose packed agent runs the one of this build. */
+    private void install() throws Exception {
+        home = temp.resolve("installation");
+        List<String> agent = new Programs(temp).agent("");
+        Path launcher =
+                Files.createDirectories(home.resolve("holdfast-agent/bin"))
+                        .resolve("holdfast-agent");
+        Files.writeString(
+                launcher,
+                "#!/bin/sh\nexec '"
+                        + agent.getFirst()
+                        + "' \"-Dholdfast.home=${0%/bin/*}\" '"
+                        + String.join("' '", agent.subList(1, agent.size() - 2))
+                        + "' \"$@\"\n");
+        assertThat(
+                        new ProcessBuilder(
+                                        "sh",
+                                        "-c",
+                                        "chmod +x */bin/* && mkdir share && tar czf share/holdfast-agent-linux-x64.tar.gz holdfast-agent")
+                                .directory(home.toFile())
+                                .start()
+                                .waitFor())
+                .isZero();
+    }
+
+    private void start(Path cluster, String node) throws IOException {
+        processes.start(
+                node, new Programs(cluster).server(node, "-Dholdfast.home=" + home), cluster);
+    }
+
+    private String paste(JsonNode invited, String machine, int exit) throws Exception {
+        ProcessBuilder shell =
+                new ProcessBuilder("sh", "-c", invited.findValue("line").asText())
+                        .redirectErrorStream(true);
+        shell.environment()
+                .put("HOLDFAST_AGENT_HOME", temp.resolve(machine + "/program").toString());
+        shell.environment().put("HOLDFAST_AGENT_DIR", temp.resolve(machine + "/agents").toString());
+        Process pasted = shell.start();
+        String said = new String(pasted.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(pasted.waitFor()).as(said).isEqualTo(exit);
+        return said;
+    }
+
+    private String joining(JsonNode invited, Path dir) throws IOException {
+        return "join --dir "
+                + dir
+                + " --token-file "
+                + Files.writeString(temp.resolve("token"), invited.findValue("token").asText());
+    }
+
+    private void join(JsonNode invited, Path dir) throws IOException {
+        done(joining(invited, dir));
+    }
+
+    private Commands.Said say(String command) {
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
+        String before = System.setProperty("holdfast.home", home.toString());
+        try {
+            int exit =
+                    new InProcess()
+                            .run(new PrintWriter(out), new PrintWriter(err), command.split(" "));
+            return new Commands.Said(exit, out.toString(), err.toString());
+        } finally {
+            System.getProperties().compute("holdfast.home", (_, _) -> before);
+        }
+    }
+
+    private JsonNode done(String command) throws IOException {
+        Commands.Said said = say(command + " --json");
+        assertThat(said.exit()).as("%s: %s", command, said).isZero();
+        return new ObjectMapper().readTree(said.out());
+    }
+
+    private JsonNode ask(String command) throws IOException {
+        return done(command + " --context " + context);
+    }
+
+    private void await(String command, String word) throws InterruptedException {
+        for (int left = 240; ; left--) {
+            Commands.Said said = say(command + " --json --context " + context);
+            if (said.out().contains(word)) {
+                return;
+            }
+            assertThat(left).as("%s: %s", command, said).isPositive();
+            Thread.sleep(1000);
+        }
+    }
+}

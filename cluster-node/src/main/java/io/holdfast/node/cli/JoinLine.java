@@ -1,0 +1,81 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.agent.join.Token;
+import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.standard.Endpoint;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.stream.Collectors;
+
+/**
+ * What somebody is to paste into a shell, so that a machine or a person joins. The token is given by {@code echo}, which
+ * is part of the shell, so that it stands in no list of processes.
+ *
+ * @param invitation its name
+ * @param where the machine, for people
+ * @param line to paste
+ * @param token the one in the line, for programs
+ * @param until when it expires
+ */
+record JoinLine(String invitation, String where, String line, String token, String until) {
+    /** For a machine that has the program. */
+    static String installed(Token token) {
+        return "echo '"
+                + token.print()
+                + "' | "
+                + (token.role().equals(PeerIdentity.AGENT)
+                        ? "holdfast-agent join"
+                        : "holdfast join");
+    }
+
+    /**
+     * For a machine that has nothing. The line names the digest of the script, and the script that of the program: neither
+     * the network nor a server is trusted with what runs as root.
+     */
+    static String fetching(Token token, String script) {
+        return "f=$(mktemp) && { "
+                + token.doors().stream()
+                        .map(door ->
+                                "curl -fsSgkm9 --noproxy '*' -o \"$f\" '" + url(token, door) + "'")
+                        .collect(Collectors.joining(" || "))
+                + "; } && echo \""
+                + Token.digest(script)
+                + "  $f\" | sha256sum -c >&2 && echo '"
+                + token.print()
+                + "' | sh \"$f\"";
+    }
+
+    /** The script that fetches exactly this archive. */
+    static String script(Token token, Path archive) throws IOException {
+        try (InputStream in =
+                Objects.requireNonNull(JoinLine.class.getResourceAsStream("join.sh"))) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8)
+                    .replace(
+                            "{{urls}}",
+                            token.doors().stream()
+                                    .map(door -> "'" + url(token, door) + "/agent'")
+                                    .collect(Collectors.joining(" ")))
+                    .replace("{{bytes}}", Long.toString(2 * Files.size(archive)))
+                    .replace("{{sha256}}", Token.digest(archive));
+        }
+    }
+
+    private static String url(Token token, Endpoint door) {
+        return "https://" + door + "/join/" + token.invitation();
+    }
+
+    /** For people. */
+    String text() {
+        return "Paste this on "
+                + where
+                + ". It is a secret, and works once, until "
+                + until
+                + ":\n\n  "
+                + line
+                + "\n\n";
+    }
+}
