@@ -60,6 +60,7 @@ class LayeringTest {
                     "stores",
                     "lifetime",
                     "rehearsal",
+                    "alerts",
                     "service",
                     "server");
 

@@ -38,7 +38,7 @@ import javax.crypto.spec.SecretKeySpec;
  * 4       1      version, 2
  * 5       1      holder: 1 a P-256 key, 2 a passphrase
  * 6       1      content: 1 domain secret, 2 client secret, 3 content key of a piece's root,
- *                4 private recovery key (PKCS #8)
+ *                4 private recovery key (PKCS #8), 70 secret of an alert
  * 7       1      reserved, 0
  * 8       32     subject: the domain's or client's UUID and 16 zeros; the id of the PIECE frame
  *                a P-256 key:
@@ -70,7 +70,10 @@ public final class KeySlot {
     private static final int SALT_BYTES = 16;
     private static final int PASSPHRASE_HEAD_BYTES = HEAD_BYTES + SALT_BYTES + 12;
     private static final int TAG_BYTES = 16;
-    private static final int MAX_SECRET_BYTES = 1024;
+
+    /** The longest secret that a slot holds. */
+    public static final int MAX_SECRET_BYTES = 1024;
+
     private static final byte[] NONCE = new byte[12];
     private static final byte[] HKDF_SALT =
             "holdfast key slot 2".getBytes(StandardCharsets.US_ASCII);
@@ -89,6 +92,8 @@ public final class KeySlot {
         CLIENT_SECRET(2),
         /** The content key of a piece's root: enough to read this piece, and nothing else. */
         ROOT_KEY(3),
+        /** The password or URL that an alert is sent with. */
+        ALERT_SECRET(70),
         /** The private half of the cluster's recovery key. */
         RECOVERY_KEY(4);
 
@@ -213,6 +218,7 @@ public final class KeySlot {
         return switch (content) {
             case DOMAIN_SECRET -> "secret of a dedup domain";
             case CLIENT_SECRET -> "secret of a client";
+            case ALERT_SECRET -> "secret of an alert";
             case ROOT_KEY -> "key of a data piece";
             case RECOVERY_KEY -> "recovery key";
         };

@@ -5,6 +5,7 @@ import io.holdfast.standard.BackupRules;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,13 +17,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 
 /**
  * Programs of a client's administrator that run before and after a backup, as to freeze a database. An order gives
  * a name alone, and no command: the program lies in a folder of the agent, where nobody but the agent's user and root may
- * write. Thread-safe.
+ * write. A node runs the programs of alerts in the same way. Thread-safe.
  */
-final class Hooks {
+public final class Hooks {
     /** Lines of a program's output that the job's log takes. */
     private static final int MOST_LINES = 100;
 
@@ -33,9 +35,29 @@ final class Hooks {
 
     private final Path folder;
 
-    /** @param folder where the programs are; it need not exist */
+    private final String runner;
+    private final String namer;
+
+    /** @param folder where an agent's programs are; it need not exist */
     Hooks(Path folder) {
+        this(folder, "agent", "client");
+    }
+
+    /**
+     * Programs in a folder, which need not exist.
+     *
+     * @param runner who runs them, for errors: {@code node}
+     * @param namer what names them, for errors: {@code alert}
+     */
+    public Hooks(Path folder, String runner, String namer) {
         this.folder = folder;
+        this.runner = runner;
+        this.namer = namer;
+    }
+
+    /** Asked while a program runs; what it throws ends the program. */
+    private interface Watch {
+        void look() throws IOException;
     }
 
     /**
@@ -54,24 +76,48 @@ final class Hooks {
             JobMonitor monitor,
             boolean stops)
             throws IOException {
-        BackupRules.requireProgram(name);
+        run(
+                name,
+                limit,
+                tells,
+                new byte[0],
+                line -> monitor.say(name, line),
+                stops ? monitor::checkCancelled : () -> {});
+    }
+
+    /**
+     * Runs a program that may read some input, and waits until it has ended.
+     *
+     * @throws IOException when it may not run, takes too long, or fails: then with its last line
+     */
+    public void run(String name, Duration limit, Map<String, String> tells, byte[] input)
+            throws IOException {
+        run(name, limit, tells, input, _ -> {}, () -> {});
+    }
+
+    private void run(
+            String name,
+            Duration limit,
+            Map<String, String> tells,
+            byte[] input,
+            Consumer<String> says,
+            Watch watch)
+            throws IOException {
+        requireOwn(name);
         Path program = folder.resolve(name);
-        requireOwn(program, name);
         ProcessBuilder builder =
                 new ProcessBuilder(program.toString())
                         .directory(folder.toFile())
                         .redirectErrorStream(true);
         builder.environment().putAll(tells);
         Process process = builder.start();
-        process.getOutputStream().close();
+        Thread.ofVirtual().start(() -> feed(process, input));
         AtomicReference<String> last = new AtomicReference<>("");
-        Thread reader = Thread.ofVirtual().start(() -> read(process, name, monitor, last));
+        Thread reader = Thread.ofVirtual().start(() -> read(process, says, last));
         long end = System.nanoTime() + limit.toNanos();
         try {
             while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
-                if (stops) {
-                    monitor.checkCancelled();
-                }
+                watch.look();
                 if (System.nanoTime() - end > 0) {
                     throw new IOException(
                             "Program "
@@ -84,7 +130,7 @@ final class Hooks {
             reader.join(1_000);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("Program " + name + " was ended: the agent stops", e);
+            throw new IOException("Program " + name + " was ended: the " + runner + " stops", e);
         } finally {
             if (process.isAlive()) {
                 process.descendants().forEach(ProcessHandle::destroyForcibly);
@@ -101,8 +147,15 @@ final class Hooks {
         }
     }
 
-    private static void read(
-            Process process, String name, JobMonitor monitor, AtomicReference<String> last) {
+    private static void feed(Process process, byte[] input) {
+        try (OutputStream in = process.getOutputStream()) {
+            in.write(input);
+        } catch (IOException e) {
+            // It need not read: its exit code counts.
+        }
+    }
+
+    private static void read(Process process, Consumer<String> says, AtomicReference<String> last) {
         int lines = 0;
         try (BufferedReader output =
                 new BufferedReader(
@@ -119,7 +172,7 @@ final class Hooks {
                     last.set(line.toString());
                     line.setLength(0);
                     if (lines++ < MOST_LINES) {
-                        monitor.say(name, last.get());
+                        says.accept(last.get());
                     }
                 }
             } while (c >= 0);
@@ -128,14 +181,20 @@ final class Hooks {
         }
     }
 
-    private void requireOwn(Path program, String name) throws IOException {
+    /** Refuses a program that is not there, or that others may change. @throws IOException saying which */
+    public void requireOwn(String name) throws IOException {
+        BackupRules.requireProgram(name);
+        Path program = folder.resolve(name);
         if (!Files.isRegularFile(program) || !Files.isExecutable(program)) {
             throw new IOException(
                     "There is no program "
                             + name
                             + " in "
                             + folder
-                            + " that this agent may run. Put it there, or correct the client");
+                            + " that this "
+                            + runner
+                            + " may run. Put it there, or correct the "
+                            + namer);
         }
         for (Path path : new Path[] {folder, program.toRealPath()}) {
             PosixFileAttributes file = Files.readAttributes(path, PosixFileAttributes.class);
@@ -143,7 +202,9 @@ final class Hooks {
             if (!Collections.disjoint(file.permissions(), BY_OTHERS)
                     || !owner.equals("root") && !owner.equals(System.getProperty("user.name"))) {
                 throw new IOException(
-                        "Others than root and the agent's own user may change "
+                        "Others than root and the "
+                                + runner
+                                + "'s own user may change "
                                 + path
                                 + ", so it was not run. Correct its owner, and: chmod go-w "
                                 + path);

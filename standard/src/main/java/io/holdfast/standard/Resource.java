@@ -74,6 +74,8 @@ public record Resource(
         INVITATION,
         /** Somebody with an operator's certificate. */
         OPERATOR,
+        /** Who is told what, and how. */
+        ALERT,
         /** Certificates that nobody accepts any more. */
         REVOCATION;
 

@@ -29,6 +29,8 @@ public final class ResourceFields {
                                             "retired"),
                                     BackupRules.FIELDS.stream())
                             .toList(),
+                    Resource.Type.ALERT,
+                    AlertResource.FIELDS,
                     Resource.Type.GROUP,
                     List.of("schedule", "policy", "device"),
                     Resource.Type.DEVICE,
@@ -83,6 +85,7 @@ public final class ResourceFields {
         Resource typed =
                 switch (resource.type()) {
                     case CLIENT -> ClientResource.of(resource).toResource(id);
+                    case ALERT -> AlertResource.checked(resource);
                     case GROUP -> GroupResource.of(resource).toResource(id);
                     case DEVICE -> DeviceResource.of(resource).toResource(id);
                     case SCHEDULE -> ScheduleResource.of(resource).toResource(id);

@@ -149,6 +149,7 @@ class FormatsTest {
                                 "nightly",
                                 Optional.of("main"))
                         .toResource(ID, "North Africa", Map.of("rack", "7")),
+                ResourceInfo.resource(ID, Resource.Type.ALERT, "ops", Map.of("via", "slack")),
                 new GroupResource("nightly", "night", "month", "dd1").toResource(ID),
                 new DeviceResource("dd1", "10.10.11.45", Endpoint.parse("10.10.11.44:6543"), "/m")
                         .toResource(ID),
@@ -196,6 +197,7 @@ class FormatsTest {
                                         ClientResource.of(resource)
                                                 .toResource(
                                                         ID, resource.domain(), resource.optional());
+                                case ALERT -> ResourceFields.canonical(resource);
                                 case GROUP -> GroupResource.of(resource).toResource(ID);
                                 case DEVICE -> DeviceResource.of(resource).toResource(ID);
                                 case SCHEDULE -> ScheduleResource.of(resource).toResource(ID);

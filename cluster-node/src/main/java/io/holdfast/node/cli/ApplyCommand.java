@@ -215,6 +215,9 @@ final class ApplyCommand extends ApiCommand {
 
     /** What somebody has to do with the agents of a client that was changed, a line each. */
     static List<String> toDo(Change change) {
+        if (change.kind() == Kind.ALERT && change.verb() != Verb.REMOVE) {
+            return AlertCommand.toDo(change.resource());
+        }
         if (change.kind() != Kind.CLIENT || change.verb() != Verb.CHANGE) {
             return List.of();
         }

@@ -57,6 +57,7 @@ public final class HoldfastCommand implements Runnable {
                     RecordCommands.Schedules.class,
                     RecordCommands.Devices.class,
                     RecordCommands.Catalogs.class,
+                    AlertCommand.class,
                     ExportCommand.class,
                     ApplyCommand.class,
                     NodeCommand.class,

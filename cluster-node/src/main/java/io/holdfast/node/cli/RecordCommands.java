@@ -9,6 +9,7 @@ import io.holdfast.node.recordfile.Kind;
 import io.holdfast.node.recordfile.RecordFile;
 import io.holdfast.node.recordfile.RecordPlan;
 import io.holdfast.standard.Resource;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -100,6 +101,7 @@ final class RecordCommands {
     /** One of them. */
     private abstract static class Verb extends ApiCommand {
         final Kind kind;
+        final AlertCommand.Secret secret = new AlertCommand.Secret();
 
         Verb(Kind kind) {
             this.kind = kind;
@@ -125,6 +127,18 @@ final class RecordCommands {
                                     + command.name()
                                     + " "
                                     + example);
+        }
+
+        final void takeFields(CommandSpec command, boolean isNew) {
+            FieldOptions.add(command, kind, isNew, java.util.Set.of());
+            if (kind == Kind.ALERT) {
+                command.addMixin("secret", CommandSpec.forAnnotatedObject(secret));
+            }
+        }
+
+        /** {@code a group}, {@code an alert}. */
+        final String one() {
+            return (kind == Kind.ALERT ? "an " : "a ") + kind.type().word();
         }
 
         final List<ResourceView> all(ClusterClient cluster) {
@@ -155,7 +169,10 @@ final class RecordCommands {
                 ClusterClient cluster,
                 Output output,
                 Confirmation confirmation,
-                RecordPlan.Change change) {
+                RecordPlan.Change wished)
+                throws IOException {
+            RecordPlan.Change change =
+                    kind == Kind.ALERT ? secret.into(wished, cluster, output) : wished;
             Costs.of(cluster, new Requests.Changes(List.of(change.resource()), List.of()))
                     .accept(cluster, confirmation, output);
             Saved<ResourceView> saved = cluster.write(api -> api.putResource(change.resource()));
@@ -182,16 +199,16 @@ final class RecordCommands {
 
         @Override
         void describe(CommandSpec command) {
-            describe(command, "Add a " + kind.type().word() + ".", kind.example());
-            FieldOptions.add(command, kind, true, java.util.Set.of());
+            describe(command, "Add " + one() + ".", kind.example());
+            takeFields(command, true);
         }
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, Output output) throws IOException {
             if (all(cluster).stream().anyMatch(r -> r.name().equals(name))) {
                 throw new Problem(
                         ExitCode.FAILED,
-                        "There is a " + kind.called(name) + " already; nothing was changed.",
+                        "There is " + one() + " " + name + " already; nothing was changed.",
                         "To change it: holdfast " + kind.type().word() + " set " + name + " ...");
             }
             RecordPlan.Change change =
@@ -221,17 +238,17 @@ final class RecordCommands {
         void describe(CommandSpec command) {
             describe(
                     command,
-                    "Change a "
-                            + kind.type().word()
+                    "Change "
+                            + one()
                             + ". What is not named stays; an empty value, '', takes one away.",
                     kind.example());
-            FieldOptions.add(command, kind, false, java.util.Set.of());
+            takeFields(command, false);
         }
 
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, Output output) throws IOException {
             Map<String, String> given = FieldOptions.given(spec, kind);
-            if (given.isEmpty()) {
+            if (given.isEmpty() && !secret.isGiven()) {
                 throw new Problem(
                         ExitCode.USAGE,
                         "Nothing to set for " + kind.called(name) + ".",
@@ -246,11 +263,16 @@ final class RecordCommands {
                                     kind, old.name(), words, RecordFile.comment(old), 1),
                             Optional.of(old),
                             Jobs::newId);
-            if (change.isEmpty()) {
+            if (change.isEmpty() && !secret.isGiven()) {
                 output.result(old, "It is so already: " + kind.called(old.name()) + ".");
                 return ExitCode.DONE;
             }
-            return write(cluster, output, confirmation, change.get());
+            return write(
+                    cluster,
+                    output,
+                    confirmation,
+                    change.orElseGet(() ->
+                            new RecordPlan.Change(RecordPlan.Verb.CHANGE, kind, old, List.of())));
         }
     }
 
@@ -303,10 +325,7 @@ final class RecordCommands {
 
         @Override
         void describe(CommandSpec command) {
-            describe(
-                    command,
-                    "Show a " + kind.type().word() + ", and what names it.",
-                    name(kind.example()));
+            describe(command, "Show " + one() + ", and what names it.", name(kind.example()));
         }
 
         /**
@@ -397,7 +416,7 @@ final class RecordCommands {
         void describe(CommandSpec command) {
             describe(
                     command,
-                    "Remove a " + kind.type().word() + ". Refused while something needs it.",
+                    "Remove " + one() + ". Refused while something needs it.",
                     name(kind.example()));
         }
 

@@ -163,7 +163,43 @@ public enum Kind {
             Field.optional(
                     "retired",
                     Field.TRUTH,
-                    "Backed up no more; its pieces can be restored until they expire."));
+                    "Backed up no more; its pieces can be restored until they expire.")),
+    /** Who is told what. */
+    ALERT(
+            Resource.Type.ALERT,
+            "alerts",
+            "Alerts: who is told when something needs somebody, and how.",
+            "ops --via mail --to ops@example.org --from backup@example.org --smtp mail.example.org:587",
+            Field.required(
+                    "via",
+                    "WAY",
+                    "mail, webhook, slack, teams or program. The URL of a webhook is its secret."),
+            Field.optional("to", "ADDRESS...", "Mail: who gets it. May be repeated."),
+            Field.optional("from", "ADDRESS", "Mail: its sender."),
+            Field.optional("smtp", "HOST:PORT", "Mail: the server. Each node must reach it."),
+            Field.optional(
+                    "tls",
+                    "TLS",
+                    "Mail: starttls, implicit or none. Default: implicit at port 465, else starttls."),
+            Field.optional("user", "USER", "Mail: who logs in. The password is its secret."),
+            Field.optional(
+                    "program",
+                    "PROGRAM",
+                    "Its name in the folder data/hooks of each node. It reads the message as JSON."),
+            Field.optional(
+                    "severity",
+                    "SEVERITY",
+                    "The least that is told: warning or critical. Default: warning."),
+            Field.optional("owner", "OWNER", "Tell of this owner's clients, and of nothing else."),
+            Field.naming(
+                            "group",
+                            Resource.Type.GROUP,
+                            "Tell of this group's clients, and of nothing else.")
+                    .optional(),
+            Field.optional(
+                    "gather",
+                    "TIME",
+                    "How long news wait for more, to go in one message. Default: 1m."));
 
     /** The free field that keeps the comment above a resource in a file. */
     static final String COMMENT = "comment";

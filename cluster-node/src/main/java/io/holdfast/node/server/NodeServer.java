@@ -34,6 +34,7 @@ import io.holdfast.node.rehearsal.Rehearsals;
 import io.holdfast.node.rest.JoinDoor;
 import io.holdfast.node.rest.RestServer;
 import io.holdfast.node.rest.TlsIdentity;
+import io.holdfast.node.service.AlertService;
 import io.holdfast.node.service.Attention;
 import io.holdfast.node.service.Certificates;
 import io.holdfast.node.service.Invitations;
@@ -330,8 +331,9 @@ final class NodeServer implements AutoCloseable {
                                 config.data().resolve("store"),
                                 config.data().resolve("catalog")),
                         clock);
+        AlertService alerts = new AlertService(config, tls.key(), log, watch, clock);
         Supplier<MachineReport> machine =
-                () -> machine(clock.instant(), disks, certificatesRef.get());
+                () -> machine(clock.instant(), disks, alerts, certificatesRef.get());
         NodeSiteHandler handler =
                 new NodeSiteHandler(
                         raft,
@@ -492,6 +494,7 @@ final class NodeServer implements AutoCloseable {
                         rehearsals,
                         garbage,
                         roster,
+                        alerts,
                         certificates,
                         endpoint -> RestClient.of(pool, new TlsIdentity(tls), endpoint).api(),
                         clock,
@@ -530,6 +533,7 @@ final class NodeServer implements AutoCloseable {
                 next -> controller.post(new SiteEvent.SitesChanged(files.machineConfig(next))));
         group.start(controller.tempo());
         shipping.start(controller);
+        own(alerts).start(controller, attention);
         care.ifPresent(StoreCare::start);
         certificates.start(controller.tempo());
         own(RestServer.start(config, tls, (NodeApi) api, alarms));
@@ -572,11 +576,15 @@ final class NodeServer implements AutoCloseable {
     }
 
     private static MachineReport machine(
-            Instant now, DiskWatch disks, @Nullable Certificates certificates) {
+            Instant now,
+            DiskWatch disks,
+            AlertService alerts,
+            @Nullable Certificates certificates) {
         return new MachineReport(
                 ChronoUnit.MICROS.between(Instant.EPOCH, now),
                 disks.look(),
-                certificates == null ? List.of() : certificates.ending());
+                certificates == null ? List.of() : certificates.ending(),
+                alerts.mute());
     }
 
     @Override

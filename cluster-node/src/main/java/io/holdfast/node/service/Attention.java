@@ -209,6 +209,7 @@ public final class Attention {
         Map<String, MachineReport.Ending> certificates = new TreeMap<>();
         List<Fact> disks = new ArrayList<>();
         own.disks().forEach(d -> disks.add(new Fact.Disk(self, d)));
+        own.mute().forEach(m -> facts.add(new Fact.Mute(self, m)));
         own.certificates().forEach(c -> certificates.put(c.name(), c));
         for (PeerWatch.Seen seen : watch.all()) {
             String node = seen.node().id();
@@ -222,6 +223,7 @@ public final class Attention {
             MachineReport theirs =
                     seen.description().map(SiteDescription::machine).orElse(MachineReport.NONE);
             theirs.disks().forEach(d -> disks.add(new Fact.Disk(node, d)));
+            theirs.mute().forEach(m -> facts.add(new Fact.Mute(node, m)));
             theirs.certificates().forEach(c -> certificates.putIfAbsent(c.name(), c));
             if (theirs.clockMicros() != 0) {
                 ahead.put(node, seen.aheadMicros());

@@ -3,6 +3,8 @@ package io.holdfast.node.service;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.modeswitch.Profile;
+import io.holdfast.node.api.AlertApi.AlertTrial;
+import io.holdfast.node.api.AlertApi.AlertTried;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.CertificateView;
@@ -93,6 +95,7 @@ public final class NodeService implements NodeApi {
     private final Verifications verifications;
     private final Garbage garbage;
     private final SiteRoster roster;
+    private final AlertService alerts;
     private final Certificates certificates;
     private final ResourceService resources;
     private final PieceService pieces;
@@ -115,6 +118,7 @@ public final class NodeService implements NodeApi {
             Rehearsals rehearsals,
             Garbage garbage,
             SiteRoster roster,
+            AlertService alerts,
             Certificates certificates,
             Function<Endpoint, NodeApi> nodes,
             InstantSource clock,
@@ -131,6 +135,7 @@ public final class NodeService implements NodeApi {
         this.verifications = new Verifications(log, peers);
         this.garbage = garbage;
         this.roster = roster;
+        this.alerts = alerts;
         this.certificates = certificates;
         this.resources = new ResourceService(log, garbage, this::hasPieces, clock);
         this.pieces = new PieceService(this::lookup, peers, protector, status);
@@ -174,6 +179,11 @@ public final class NodeService implements NodeApi {
     @Override
     public MetricsView metrics() {
         return metrics.view();
+    }
+
+    @Override
+    public List<AlertTried> testAlert(AlertTrial trial) {
+        return alerts.test(trial, this::api);
     }
 
     // ---------------------------------------------------------------- resources

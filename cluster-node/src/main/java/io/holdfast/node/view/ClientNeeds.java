@@ -93,6 +93,14 @@ final class ClientNeeds {
                 "holdfast jobs " + f.job());
     }
 
+    static Need warned(String client, Run run) {
+        return new Need(
+                "warned-backup",
+                "client " + client,
+                "The newest backup of client " + client + " is " + run.words(),
+                "holdfast jobs " + run.job());
+    }
+
     static Need rpo(Fact.Rpo f) {
         return new Need(
                 "rpo",

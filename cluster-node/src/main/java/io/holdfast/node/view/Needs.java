@@ -187,6 +187,9 @@ public final class Needs {
         /** By how many microseconds the clocks of the nodes are ahead of the clock of one of them. */
         record Clocks(Map<String, Long> ahead) implements Fact {}
 
+        /** An alert that a node cannot send. */
+        record Mute(String node, MachineReport.Mute mute) implements Fact {}
+
         /** A certificate that ends soon. */
         record Certificate(MachineReport.Ending ending) implements Fact {}
 
@@ -324,6 +327,7 @@ public final class Needs {
                 case Fact.Empty f -> needs.add(ClientNeeds.empty(f));
                 case Fact.AfterFailed f -> needs.add(ClientNeeds.afterFailed(f));
                 case Fact.Disk f -> disk(f, nowMicros).ifPresent(needs::add);
+                case Fact.Mute f -> needs.add(mute(f));
                 case Fact.Index f -> index(f).ifPresent(needs::add);
                 case Fact.Clocks f -> needs.addAll(clocks(f));
                 case Fact.Certificate f -> needs.add(certificate(f.ending(), nowMicros));
@@ -522,6 +526,15 @@ public final class Needs {
                                                 + time(disk.fullMicros())
                                         : ""),
                         "holdfast gc --dry-run"));
+    }
+
+    private static Need mute(Fact.Mute f) {
+        String alert = f.mute().alert();
+        return new Need(
+                "alert-fails",
+                "alert " + alert + " at node " + f.node(),
+                "Node " + f.node() + " cannot send alert " + alert + ": " + f.mute().why(),
+                "holdfast alert test " + alert);
     }
 
     private static Optional<Need> index(Fact.Index f) {

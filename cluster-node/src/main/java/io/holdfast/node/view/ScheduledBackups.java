@@ -2,6 +2,7 @@ package io.holdfast.node.view;
 
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.RecoveryPoint;
 import io.holdfast.node.jobs.RecoveryTime;
@@ -205,6 +206,19 @@ public final class ScheduledBackups {
             }
         }
         return newest;
+    }
+
+    /** The clients whose newest backup has warned, of whatever. Not each warning needs somebody. */
+    public static List<Need> warned(RecordView lookup, Instant now) {
+        return newest(lookup, now).values().stream()
+                .filter(job -> job.state() == JobState.COMPLETE_WITH_WARNINGS)
+                .flatMap(job ->
+                        lookup
+                                .client(job.client())
+                                .filter(c -> !c.view().retired())
+                                .map(c -> ClientNeeds.warned(c.view().name(), run(job)))
+                                .stream())
+                .toList();
     }
 
     private static long leftOut(JobRecord job) {

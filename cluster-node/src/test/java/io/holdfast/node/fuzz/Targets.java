@@ -25,9 +25,11 @@ import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.proto.v2.Node;
+import io.holdfast.node.alerts.OwnBook;
 import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.RoleFile;
+import io.holdfast.node.init.AlertSecret;
 import io.holdfast.node.recordfile.RecordFile;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.replication.proto.cluster.v1.State;
@@ -464,6 +466,8 @@ final class Targets {
                             device: storage
                             notes: {cost: "4711"}
                         """);
+        text("alert-book", OwnBook::parse, "{\"messages\":2,\"open\":{\"no-leader: cluster\":17}}");
+        text("alert-hook", AlertSecret.Hook::parse, "https://example.org:8443/a?b=c\nBearer x");
         file(
                 "record-file",
                 record,

@@ -2,6 +2,8 @@ package io.holdfast.node.rest;
 
 import io.holdfast.agent.pki.Pem;
 import io.holdfast.agent.tls.Revocations;
+import io.holdfast.node.api.AlertApi.AlertTrial;
+import io.holdfast.node.api.AlertApi.AlertTried;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.CertificateView;
@@ -560,6 +562,11 @@ public final class FakeNodeApi implements NodeApi {
                         + " "
                         + request.reason(),
                 status());
+    }
+
+    @Override
+    public List<AlertTried> testAlert(AlertTrial trial) {
+        return List.of(new AlertTried(trial.alert(), "l1", null));
     }
 
     @Override

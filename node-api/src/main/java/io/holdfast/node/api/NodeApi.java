@@ -13,7 +13,14 @@ package io.holdfast.node.api;
  * thread of their own. Implementations are thread-safe.
  */
 public interface NodeApi
-        extends ResourceApi, LifetimeApi, CertificateApi, JobApi, PieceApi, SiteApi, StorageApi {
+        extends ResourceApi,
+                LifetimeApi,
+                AlertApi,
+                CertificateApi,
+                JobApi,
+                PieceApi,
+                SiteApi,
+                StorageApi {
     /** The cluster as this node sees it. */
     @Route("GET /status")
     StatusView status();

@@ -9,8 +9,10 @@ import java.util.List;
  * @param clockMicros its clock when it answered, epoch microseconds; 0 when it does not say
  * @param disks below its folders, each once; the first {@value #MOST}
  * @param certificates the ones that it knows to end soon; the first {@value #MOST}
+ * @param mute the alerts that it cannot send; the first {@value #MOST}
  */
-public record MachineReport(long clockMicros, List<Disk> disks, List<Ending> certificates) {
+public record MachineReport(
+        long clockMicros, List<Disk> disks, List<Ending> certificates, List<Mute> mute) {
     /** How many disks, and how many certificates, are told of at most. */
     public static final int MOST = 20;
 
@@ -23,6 +25,21 @@ public record MachineReport(long clockMicros, List<Disk> disks, List<Ending> cer
     public MachineReport {
         disks = disks.stream().limit(MOST).toList();
         certificates = certificates.stream().limit(MOST).toList();
+        mute = mute.stream().limit(MOST).toList();
+    }
+
+    /** Of a node that can send all alerts. */
+    public MachineReport(long clockMicros, List<Disk> disks, List<Ending> certificates) {
+        this(clockMicros, disks, certificates, List.of());
+    }
+
+    /** An alert, by its name, that the node cannot send, and why. */
+    public record Mute(String alert, String why) {
+        /** Keeps the start of longer texts. */
+        public Mute {
+            alert = cut(alert);
+            why = cut(why);
+        }
     }
 
     /**

@@ -7,6 +7,7 @@ import io.holdfast.replication.proto.site.v1.CatchUp;
 import io.holdfast.replication.proto.site.v1.DescribeReply;
 import io.holdfast.replication.proto.site.v1.Disk;
 import io.holdfast.replication.proto.site.v1.Ending;
+import io.holdfast.replication.proto.site.v1.Mute;
 import io.holdfast.replication.proto.site.v1.TailEntry;
 import io.holdfast.replication.proto.site.v1.TailHeader;
 import io.holdfast.replication.proto.site.v1.TailPart;
@@ -96,6 +97,14 @@ final class SiteMessages {
                                                 .setFullMicros(x.fullMicros())
                                                 .build())
                                 .toList())
+                .addAllMute(
+                        d.machine().mute().stream()
+                                .map(x ->
+                                        Mute.newBuilder()
+                                                .setAlert(x.alert())
+                                                .setWhy(x.why())
+                                                .build())
+                                .toList())
                 .addAllEndings(
                         d.machine().certificates().stream()
                                 .map(x ->
@@ -151,6 +160,10 @@ final class SiteMessages {
                                                 x.getName(),
                                                 x.getUntilMicros(),
                                                 x.getProblem()))
+                                .toList(),
+                        p.getMuteList().stream()
+                                .limit(MachineReport.MOST)
+                                .map(x -> new MachineReport.Mute(x.getAlert(), x.getWhy()))
                                 .toList()),
                 p.getMbrRevision());
     }

@@ -208,6 +208,11 @@ public final class ClusterState {
         return s.lifetime.endings.get(id);
     }
 
+    /** What the readers of an alert have been told. */
+    public AlertBook alertBook(UUID alert) {
+        return s.alerts.books.get(alert).orElse(AlertBook.EMPTY);
+    }
+
     /** The legal holds, by id. */
     public List<Hold> holds() {
         return s.lifetime.holds.values().toList();
@@ -459,6 +464,7 @@ public final class ClusterState {
                             Command.HoldRelease _,
                             Command.GcBegin _,
                             Command.GcEnd _,
+                            Command.AlertTold _,
                             Command.AbandonSite _,
                             Command.SetAutoFailover _,
                             Command.SetAckPolicy _,

@@ -359,6 +359,21 @@ public sealed interface Command {
         }
     }
 
+    /**
+     * The readers of an alert were sent a message. See {@link AlertBook}.
+     *
+     * @param begun keys of what they take to be wrong from now on
+     * @param ended keys of what they do no more
+     */
+    record AlertTold(UUID alert, long messages, Epoch epoch, List<String> begun, List<String> ended)
+            implements Command {
+        /** Copies the lists. */
+        public AlertTold {
+            begun = List.copyOf(begun);
+            ended = List.copyOf(ended);
+        }
+    }
+
     /** A legal hold ends. */
     record HoldRelease(UUID hold, String who, String reason) implements Command {}
 

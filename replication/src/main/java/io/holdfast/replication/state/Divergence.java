@@ -334,6 +334,7 @@ public final class Divergence {
             case Command.ExpirySettled _,
                     Command.GcBegin _,
                     Command.GcEnd _,
+                    Command.AlertTold _,
                     Command.ProtectedMark _,
                     Command.ReplStateChange _,
                     Command.EpochChange _,

@@ -147,6 +147,13 @@ final class EntryCodec {
                             .setHold(Codec.uuid(c.hold()))
                             .setWho(c.who())
                             .setReason(c.reason());
+            case Command.AlertTold c ->
+                    b.getAlertToldBuilder()
+                            .setAlert(Codec.uuid(c.alert()))
+                            .setMessages(c.messages())
+                            .setEpoch(Codec.epoch(c.epoch()))
+                            .addAllBegun(c.begun())
+                            .addAllEnded(c.ended());
             case Command.GcBegin c ->
                     b.getGcBeginBuilder()
                             .setRun(Codec.uuid(c.run()))
@@ -336,6 +343,15 @@ final class EntryCodec {
                             Codec.uuid(e.getHoldRelease().getHold()),
                             e.getHoldRelease().getWho(),
                             e.getHoldRelease().getReason());
+            case ALERT_TOLD -> {
+                var c = e.getAlertTold();
+                yield new Command.AlertTold(
+                        Codec.uuid(c.getAlert()),
+                        c.getMessages(),
+                        Codec.epoch(c.getEpoch()),
+                        c.getBegunList(),
+                        c.getEndedList());
+            }
             case GC_BEGIN ->
                     new Command.GcBegin(
                             Codec.uuid(e.getGcBegin().getRun()),

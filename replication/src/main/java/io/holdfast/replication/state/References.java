@@ -23,6 +23,7 @@ import java.util.Set;
  * <caption>Who names whom, by name</caption>
  * <tr><td>client</td><td>a domain key, a group, a catalog</td></tr>
  * <tr><td>group</td><td>a schedule, a policy, a device</td></tr>
+ * <tr><td>alert</td><td>a group</td></tr>
  * </table>
  *
  * <p>Besides, the pieces of a backup need their client, the device that they were sent to and their catalog, until
@@ -39,6 +40,7 @@ public final class References {
                     new Naming(Resource.Type.CLIENT, "domainKey", Resource.Type.DOMAIN_KEY),
                     new Naming(Resource.Type.CLIENT, "group", Resource.Type.GROUP),
                     new Naming(Resource.Type.CLIENT, CATALOG, Resource.Type.CATALOG),
+                    new Naming(Resource.Type.ALERT, "group", Resource.Type.GROUP),
                     new Naming(Resource.Type.GROUP, "schedule", Resource.Type.SCHEDULE),
                     new Naming(Resource.Type.GROUP, "policy", Resource.Type.POLICY),
                     new Naming(Resource.Type.GROUP, "device", Resource.Type.DEVICE));
@@ -82,7 +84,7 @@ public final class References {
         List<Resource> sorted = new ArrayList<>(resources);
         sorted.sort(
                 Comparator.comparingInt(r ->
-                        r.type() == Resource.Type.CLIENT
+                        r.type() == Resource.Type.CLIENT || r.type() == Resource.Type.ALERT
                                 ? 2
                                 : r.type() == Resource.Type.GROUP ? 1 : 0));
         return sorted;

@@ -201,6 +201,7 @@ final class ResourceSection extends Section {
                         ? now
                         : old.map(VersionedResource::ruledMicros).orElse(0L);
         byId = byId.with(resource.id(), new VersionedResource(resource, version + 1, ruled));
+        all.alerts.written(resource);
         all.tell(new RecordEvent.ResourceWritten(old.map(VersionedResource::resource), resource));
         return new Done(version + 1);
     }
@@ -226,6 +227,7 @@ final class ResourceSection extends Section {
         addressesChange(resource.type());
         keepBase(c.id(), old);
         byId = byId.without(c.id());
+        all.alerts.removed(c.id());
         all.tell(new RecordEvent.ResourceRemoved(resource));
         return new Done(old.get().version());
     }

@@ -15,6 +15,7 @@ final class Sections {
     JobSection jobs;
     LifetimeSection lifetime;
     StorageSection storages;
+    AlertSection alerts;
     ReturnSection returns;
     SeedSection seeds;
     JournalSection journal;
@@ -30,6 +31,7 @@ final class Sections {
         jobs = new JobSection(this);
         lifetime = new LifetimeSection(this);
         storages = new StorageSection(this);
+        alerts = new AlertSection(this);
         returns = new ReturnSection(this);
         seeds = new SeedSection(this);
         journal = new JournalSection(this);
@@ -41,6 +43,7 @@ final class Sections {
         jobs = Section.copy(before.jobs, this);
         lifetime = Section.copy(before.lifetime, this);
         storages = Section.copy(before.storages, this);
+        alerts = Section.copy(before.alerts, this);
         returns = Section.copy(before.returns, this);
         seeds = Section.copy(before.seeds, this);
         journal = Section.copy(before.journal, this);
@@ -65,6 +68,7 @@ final class Sections {
         jobs = theirs.jobs;
         lifetime = theirs.lifetime;
         storages = theirs.storages;
+        alerts = theirs.alerts;
         returns = theirs.returns;
         seeds = theirs.seeds;
         journal = theirs.journal;
@@ -72,7 +76,15 @@ final class Sections {
 
     private static List<Section> all(Sections s) {
         return List.of(
-                s.site, s.resources, s.jobs, s.lifetime, s.storages, s.returns, s.seeds, s.journal);
+                s.site,
+                s.resources,
+                s.jobs,
+                s.lifetime,
+                s.storages,
+                s.alerts,
+                s.returns,
+                s.seeds,
+                s.journal);
     }
 
     /** As far as it is made; not to be kept. */
@@ -117,6 +129,7 @@ final class Sections {
             case Command.ReportSigned c -> returns.sign(c, now);
             case Command.StorageFailover c -> storages.failover(c, now);
             case Command.StorageFailback c -> storages.failback(c, now);
+            case Command.AlertTold c -> alerts.told(c, now);
             case Command.Expire c -> lifetime.expire(c, now);
             case Command.ExpirySettled c -> lifetime.settled(c);
             case Command.EndLater c -> lifetime.endLater(c, now);

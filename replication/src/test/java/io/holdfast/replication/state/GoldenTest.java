@@ -63,9 +63,10 @@ class GoldenTest {
         for (Command command : Samples.commands().values()) {
             if (command instanceof Command.EpochChange
                     || command instanceof Command.SwitchAbort
+                    || command instanceof Command.AlertTold
                     || command instanceof Command.EndLater
                     || command instanceof Command.TakeBack) {
-                continue; // the last two came later: older bytes must go on to be read
+                continue; // the last ones came later: older bytes must go on to be read
             }
             Entry entry = new Entry(Samples.id(800 + index), Samples.FIRST, 1_000 * index, command);
             state = state.apply(entry, index++).state();

@@ -255,6 +255,10 @@ public final class Samples {
         all.put(
                 "set-ack-policy",
                 new Command.SetAckPolicy(AckPolicy.PROTECTION, "alice", "audit season"));
+        all.put(
+                "alert-told",
+                new Command.AlertTold(
+                        id(70), 3, FIRST, List.of("disk: node l1"), List.of("clock: node d1")));
         all.put("abandon-site", new Command.AbandonSite(Site.DR, "alice", "the building is gone"));
         ByteString report = report().toBytes();
         all.put(

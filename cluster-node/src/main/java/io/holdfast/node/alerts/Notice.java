@@ -1,0 +1,105 @@
+package io.holdfast.node.alerts;
+
+import io.holdfast.agent.OneLine;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.standard.AlertResource.Severity;
+import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** One line of a message. Its words may be a thief's: they are one short line, without tags and URLs. */
+record Notice(String kind, String subject, String what, String next) {
+    static final String NO_LEADER = "no-leader";
+    static final String ALARM = "alarm";
+    static final String FAILOVER = "failover";
+    static final String SWITCHOVER = "switchover";
+    static final String CLIENT = "client ";
+
+    /** What can wait for the morning. A kind that nobody has judged cannot. */
+    static final Set<String> WARNINGS =
+            Set.of(
+                    "alert-fails",
+                    "certificate",
+                    "clock",
+                    "deletion-fails",
+                    "deletion-waits",
+                    "disk",
+                    "empty-backup",
+                    "future-backup",
+                    "incomplete-backup",
+                    "index",
+                    "no-answer",
+                    "returned",
+                    "row-set-aside",
+                    "rto",
+                    "site-leaves",
+                    "suspended",
+                    SWITCHOVER,
+                    "test",
+                    "warned-backup");
+
+    /** The worst first, and the cluster before its clients: no client pushes it out of a message. */
+    static final Comparator<Notice> ORDER =
+            Comparator.comparing(Notice::severity)
+                    .thenComparing(n -> n.kind().equals(ALARM))
+                    .thenComparing(Notice::isOfClient)
+                    .thenComparing(Notice::key);
+
+    /** What one node alone knows. It tells that itself, whether it leads or not. */
+    private static final Set<String> OWN = Set.of(NO_LEADER, ALARM, "index", "stuck");
+
+    private static final int MOST_CHARS = 500;
+    private static final Pattern LINK = Pattern.compile("(?i):(?=//)|(?<=\\bwww)\\.");
+
+    Notice {
+        subject = harmless(subject);
+        what = harmless(what);
+        next = harmless(next);
+    }
+
+    static Notice of(Need need) {
+        return new Notice(need.kind(), need.subject(), need.what(), need.next());
+    }
+
+    /** As much as a {@link #key} says. */
+    static Notice ofKey(String key) {
+        String[] parts = key.split(": ", 2);
+        return new Notice(parts[0], parts[parts.length - 1], "", "");
+    }
+
+    static String harmless(String text) {
+        String line = LINK.matcher(text).replaceAll("[$0]").replace('<', '‹').replace('>', '›');
+        // By way of bytes: half a character, which a cut leaves, is in no format.
+        return new String(
+                OneLine.of(line, MOST_CHARS).getBytes(StandardCharsets.UTF_8),
+                StandardCharsets.UTF_8);
+    }
+
+    /** What makes it the same as another. Not its words: a client could change them at will. */
+    String key() {
+        return kind + ": " + subject;
+    }
+
+    Severity severity() {
+        return WARNINGS.contains(kind) ? Severity.WARNING : Severity.CRITICAL;
+    }
+
+    boolean isOwn() {
+        return OWN.contains(kind);
+    }
+
+    boolean isOfClient() {
+        return subject.startsWith(CLIENT);
+    }
+
+    /** Whether it happened once, and so is never over. */
+    boolean isEvent() {
+        return kind.equals(FAILOVER) || kind.equals(SWITCHOVER);
+    }
+
+    /** Whether it is critical, and no client can bring it about. */
+    boolean isUrgent() {
+        return severity() == Severity.CRITICAL && !isOfClient() && !kind.equals(ALARM);
+    }
+}

@@ -1,0 +1,29 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.node.api.AlertApi;
+import io.holdfast.node.api.NodeApi;
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.annotation.Body;
+import io.micronaut.http.annotation.Controller;
+import io.micronaut.http.annotation.Post;
+import io.micronaut.scheduling.TaskExecutors;
+import io.micronaut.scheduling.annotation.ExecuteOn;
+import java.util.List;
+
+/** Being told. */
+@Controller("/api/v1")
+@ExecuteOn(TaskExecutors.BLOCKING)
+class AlertsController {
+    private final NodeApi api;
+
+    AlertsController(NodeApi api) {
+        this.api = api;
+    }
+
+    /** Has every node send a test by an alert. */
+    @Post("/alerts/tests")
+    List<AlertApi.AlertTried> testAlert(HttpRequest<?> request, @Body AlertApi.AlertTrial body) {
+        Calls.required("alert", body.alert());
+        return Calls.as(request, () -> api.testAlert(body));
+    }
+}

@@ -1,0 +1,162 @@
+package io.holdfast.node.service;
+
+import io.holdfast.node.alerts.Sight;
+import io.holdfast.node.alerts.Teller;
+import io.holdfast.node.api.AlertApi.AlertTrial;
+import io.holdfast.node.api.AlertApi.AlertTried;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.record.ClusterLog;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.node.site.PeerWatch;
+import io.holdfast.node.site.SiteController;
+import io.holdfast.replication.site.MachineReport;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Resource;
+import java.security.PrivateKey;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Shows the {@link Teller} of this node what status would say, again and again; and has all nodes send a test. */
+public final class AlertService implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(AlertService.class);
+    private static final Duration BUSY = Duration.ofSeconds(5);
+    private static final Duration CALM = Duration.ofSeconds(30);
+
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final String self;
+    private final ClusterLog log;
+    private final PeerWatch watch;
+    private final Teller teller;
+
+    /** @param key of this node's certificate */
+    public AlertService(
+            NodeConfig config,
+            PrivateKey key,
+            ClusterLog log,
+            PeerWatch watch,
+            InstantSource clock) {
+        this.self = config.node();
+        this.log = log;
+        this.watch = watch;
+        this.teller = new Teller(self, config.data(), key, log::submit, threads, clock);
+    }
+
+    /** Begins to look. */
+    public void start(SiteController controller, Attention attention) {
+        threads.execute(() -> {
+            long began = System.nanoTime();
+            while (!threads.isShutdown()) {
+                try {
+                    controller.tempo().rest(BUSY, CALM);
+                    if (controller.state().config().leaves()) {
+                        continue; // it knows no more how the cluster stands
+                    }
+                    teller.round(
+                            log.state(),
+                            () -> sight(controller, attention),
+                            Duration.ofNanos(System.nanoTime() - began));
+                } catch (InterruptedException e) {
+                    return;
+                } catch (RuntimeException e) {
+                    LOG.warn("Looking for what to tell has failed, and is tried again", e);
+                }
+            }
+        });
+    }
+
+    private Sight sight(SiteController controller, Attention attention) {
+        boolean led = controller.serves();
+        ClusterState state = log.state();
+        List<Need> needs = attention.needs();
+        Set<String> silent = new HashSet<>();
+        Map<String, Set<String>> peers = new HashMap<>();
+        for (PeerWatch.Seen seen : watch.all()) {
+            String node = seen.node().id();
+            if (seen.reachable()) {
+                seen.description()
+                        .filter(d -> d.epoch().isPresent())
+                        .ifPresent(d ->
+                                peers.put(
+                                        node,
+                                        d.machine().mute().stream()
+                                                .map(MachineReport.Mute::alert)
+                                                .collect(Collectors.toSet())));
+            } else if (state.mbr()
+                    .flatMap(m -> m.siteOf(node))
+                    .filter(state::isAbandoned)
+                    .isEmpty()) {
+                silent.add(node);
+            }
+        }
+        // Asked before and after: some needs are known to a leader alone.
+        Sight.Leader leader =
+                led && controller.serves()
+                        ? Sight.Leader.SELF
+                        : controller.activeLeader().isPresent()
+                                ? Sight.Leader.OTHER
+                                : Sight.Leader.NONE;
+        return new Sight(state, needs, leader, silent, peers);
+    }
+
+    /** The alerts that this node cannot send. */
+    public List<MachineReport.Mute> mute() {
+        return teller.mute();
+    }
+
+    List<AlertTried> test(AlertTrial trial, Function<NodeAddress, NodeApi> nodes) {
+        ClusterState state = log.state();
+        String name = trial.alert();
+        Resource alert =
+                state.resource(Resource.Type.ALERT, name)
+                        .orElseThrow(() ->
+                                new ApiException(
+                                        ApiException.Kind.NOT_FOUND,
+                                        "Node " + self + " knows no alert " + name,
+                                        "See: holdfast alert list"))
+                        .resource();
+        Mbr mbr = RecordView.in(state).mbr();
+        List<AlertTried> all = new ArrayList<>();
+        all.add(new AlertTried(name, self, teller.test(mbr.name(), alert).orElse(null)));
+        if (!Serving.isSentOn()) {
+            for (PeerWatch.Seen other : watch.round()) {
+                try {
+                    all.addAll(
+                            other.reachable()
+                                    ? nodes.apply(other.node()).testAlert(trial)
+                                    : List.of(
+                                            new AlertTried(
+                                                    name,
+                                                    other.node().id(),
+                                                    "the node does not answer")));
+                } catch (ApiException e) {
+                    all.add(
+                            new AlertTried(
+                                    name, other.node().id(), String.valueOf(e.getMessage())));
+                }
+            }
+        }
+        return all;
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}

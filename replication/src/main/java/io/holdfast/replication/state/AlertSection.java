@@ -1,0 +1,59 @@
+package io.holdfast.replication.state;
+
+import io.holdfast.replication.proto.cluster.v1.State;
+import io.holdfast.standard.Resource;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/** What each alert has told, so that the next leader, at whichever site, does not tell it again. */
+final class AlertSection extends Section {
+    /** By the id of the alert's resource, with which a book comes and goes. */
+    PersistentMap<UUID, AlertBook> books = PersistentMap.empty();
+
+    AlertSection(Sections all) {
+        super(all);
+    }
+
+    @Override
+    void write(State.Builder b) {
+        books.forEach(e -> {
+            var book =
+                    b.addAlertBooksBuilder()
+                            .setAlert(Codec.uuid(e.getKey()))
+                            .setMessages(e.getValue().messages())
+                            .setEpoch(Codec.epoch(e.getValue().epoch()));
+            e.getValue()
+                    .open()
+                    .forEach((key, micros) -> book.addOpenBuilder().setKey(key).setMicros(micros));
+        });
+    }
+
+    @Override
+    void read(State p) {
+        for (var book : p.getAlertBooksList()) {
+            Map<String, Long> open = new TreeMap<>();
+            book.getOpenList().forEach(o -> open.put(o.getKey(), o.getMicros()));
+            books =
+                    books.with(
+                            Codec.uuid(book.getAlert()),
+                            new AlertBook(book.getMessages(), Codec.epoch(book.getEpoch()), open));
+        }
+    }
+
+    void written(Resource resource) {
+        if (resource.type() == Resource.Type.ALERT && !books.containsKey(resource.id())) {
+            books = books.with(resource.id(), new AlertBook(0, all.site.epoch, Map.of()));
+        }
+    }
+
+    void removed(UUID resource) {
+        books = books.without(resource);
+    }
+
+    /** Of an alert that was removed meanwhile nothing is kept. */
+    Reply told(Command.AlertTold c, long now) {
+        books.get(c.alert()).ifPresent(book -> books = books.with(c.alert(), book.after(c, now)));
+        return new Reply.Done(0);
+    }
+}

@@ -1,0 +1,209 @@
+package io.holdfast.standard;
+
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * The typed view of a resource of type {@code alert}: who is told what, and how. It holds no secret.
+ *
+ * @param name unique among alerts
+ * @param via how a message travels
+ * @param mail there when it is by mail
+ * @param program there when it is by a program: its name in each node's folder {@code data/hooks}
+ * @param severity the least that is told
+ * @param owner when there, it tells of this owner's clients and of nothing else
+ * @param group the same for a group
+ * @param gather how long news wait for more, to go in one message
+ */
+public record AlertResource(
+        String name,
+        Via via,
+        Optional<Mail> mail,
+        Optional<String> program,
+        Severity severity,
+        Optional<String> owner,
+        Optional<String> group,
+        Duration gather) {
+    static final List<String> FIELDS =
+            List.of(
+                    "via",
+                    "to",
+                    "from",
+                    "smtp",
+                    "tls",
+                    "user",
+                    "program",
+                    "severity",
+                    "owner",
+                    "group",
+                    "gather");
+
+    private static final List<String> OF_MAIL = List.of("to", "from", "smtp", "tls", "user");
+    private static final Pattern ADDRESS =
+            Pattern.compile("[\\w.+=&'/-]{1,64}@[A-Za-z0-9.-]{1,253}");
+    private static final int MOST_READERS = 50;
+    private static final int SMTPS_PORT = 465;
+
+    /** How a message travels. */
+    public enum Via {
+        /** By SMTP. */
+        MAIL,
+        /** As Holdfast's own JSON, by HTTP. */
+        WEBHOOK,
+        /** To an incoming webhook of Slack. */
+        SLACK,
+        /** To the webhook of a workflow of Microsoft Teams. */
+        TEAMS,
+        /** To a program of the node. */
+        PROGRAM
+    }
+
+    /** How bad something is, the worst first. */
+    public enum Severity {
+        /** Data is not protected as it should be, now. */
+        CRITICAL,
+        /** It can wait for the morning. */
+        WARNING
+    }
+
+    /** How the line to a mail server is protected. */
+    public enum Tls {
+        /** It begins in clear, and goes on with TLS or not at all. */
+        STARTTLS,
+        /** TLS from the first byte. */
+        IMPLICIT,
+        /** Not at all; no password travels so. */
+        NONE
+    }
+
+    /**
+     * How mail is sent.
+     *
+     * @param to bare addresses
+     * @param user who logs in at the server, if anybody
+     */
+    public record Mail(
+            List<String> to, String from, Endpoint smtp, Tls tls, Optional<String> user) {
+        /** Copies the list. */
+        public Mail {
+            to = List.copyOf(to);
+        }
+    }
+
+    /** Whether it cannot send without a secret: a password, or the URL of a webhook. */
+    public boolean needsSecret() {
+        return mail.map(m -> m.user().isPresent()).orElse(via != Via.PROGRAM);
+    }
+
+    /** Reads a resource. @throws FormatException naming the resource and the key */
+    public static AlertResource of(Resource resource) {
+        ResourceInfo info = ResourceInfo.of(resource, Resource.Type.ALERT);
+        Via via = choice(info, "via", info.text("via"), Via.values());
+        for (String key : FIELDS) {
+            boolean idle =
+                    OF_MAIL.contains(key)
+                            ? via != Via.MAIL
+                            : key.equals("program") && via != Via.PROGRAM;
+            if (idle && info.optional(key).isPresent()) {
+                throw info.refuse(
+                        key, "...", 0, "none: an alert via " + word(via) + " has no use for it");
+            }
+        }
+        Duration gather =
+                info.parse("gather", info.optional("gather").orElse("1m"), TimeSpan::parse);
+        if (gather.isZero() || gather.compareTo(Duration.ofHours(1)) > 0) {
+            throw info.refuse("gather", info.text("gather"), 0, "1s to 1h");
+        }
+        return new AlertResource(
+                resource.name(),
+                via,
+                via == Via.MAIL ? Optional.of(mail(info)) : Optional.empty(),
+                via == Via.PROGRAM ? Optional.of(program(info)) : Optional.empty(),
+                choice(
+                        info,
+                        "severity",
+                        info.optional("severity").orElse("warning"),
+                        Severity.values()),
+                info.optional("owner"),
+                info.optional("group"),
+                gather);
+    }
+
+    private static String program(ResourceInfo info) {
+        String name = info.text("program");
+        try {
+            BackupRules.requireProgram(name);
+            return name;
+        } catch (FormatException e) {
+            throw info.refuse(
+                    "program",
+                    name,
+                    0,
+                    "the name of a program in each node's folder data/hooks, not a path or a command");
+        }
+    }
+
+    private static Mail mail(ResourceInfo info) {
+        Endpoint smtp = info.parse("smtp", Endpoint::parse);
+        int port =
+                smtp.port()
+                        .orElseThrow(() ->
+                                info.refuse(
+                                        "smtp",
+                                        smtp.toString(),
+                                        0,
+                                        "HOST:PORT, as in mail.example.org:587"));
+        Tls tls =
+                choice(
+                        info,
+                        "tls",
+                        info.optional("tls").orElse(port == SMTPS_PORT ? "implicit" : "starttls"),
+                        Tls.values());
+        if (tls == Tls.NONE && info.optional("user").isPresent()) {
+            throw info.refuse(
+                    "tls", "none", 0, "starttls or implicit: no password is sent in clear");
+        }
+        List<String> to =
+                info.text("to")
+                        .lines()
+                        .map(one -> info.parse("to", one, AlertResource::address))
+                        .toList();
+        if (to.size() > MOST_READERS) {
+            throw info.refuse("to", to.size() + " addresses", 0, "at most " + MOST_READERS);
+        }
+        return new Mail(
+                to, info.parse("from", AlertResource::address), smtp, tls, info.optional("user"));
+    }
+
+    private static String address(String text) {
+        if (!ADDRESS.matcher(text).matches()) {
+            throw new FormatException(
+                    "mail address", text, 0, "one bare address, as in ops@example.org");
+        }
+        return text;
+    }
+
+    private static <E extends Enum<E>> E choice(
+            ResourceInfo info, String key, String text, E[] all) {
+        List<String> words = Arrays.stream(all).map(AlertResource::word).toList();
+        if (!words.contains(text)) {
+            throw info.refuse(key, text, 0, "one of " + String.join(", ", words));
+        }
+        return all[words.indexOf(text)];
+    }
+
+    /** A choice as it is written: {@code slack}. */
+    public static String word(Enum<?> choice) {
+        return choice.name().toLowerCase(Locale.ROOT);
+    }
+
+    /** The same resource, checked. What is not set stays so: TLS follows the port. */
+    static Resource checked(Resource resource) {
+        var _ = of(resource);
+        return resource;
+    }
+}
