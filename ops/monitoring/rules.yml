@@ -1,0 +1,55 @@
+# Rules for Prometheus. They expect the job "holdfast" with a label "cluster", as prometheus.yml has it.
+# What is wrong with backups, replication, stores and certificates is judged by the nodes, which know schedules and
+# policies: the first two rules pass that on. The others are for what a cluster cannot say of itself.
+groups:
+  - name: holdfast
+    rules:
+      - alert: HoldfastNeedsSomebodyNow
+        expr: max by (cluster, kind, subject) (holdfast_needs_somebody{kind!~"alert-fails|certificate|clock|deletion-fails|deletion-waits|disk|empty-backup|future-backup|incomplete-backup|index|no-answer|returned|row-set-aside|rto|site-leaves|suspended"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.kind }}: {{ $labels.subject }}'
+          next: holdfast status
+      - alert: HoldfastNeedsSomebody
+        expr: max by (cluster, kind, subject) (holdfast_needs_somebody{kind=~"alert-fails|certificate|clock|deletion-fails|deletion-waits|disk|empty-backup|future-backup|incomplete-backup|index|no-answer|returned|row-set-aside|rto|site-leaves|suspended"})
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.kind }}: {{ $labels.subject }}'
+          next: holdfast status
+      - alert: HoldfastNodeDown
+        expr: up{job="holdfast"} == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.instance }} does not answer Prometheus'
+          next: holdfast node list
+      - alert: HoldfastNobodyLeads
+        # Only the leader of the active site has this metric.
+        expr: count by (cluster) (up{job="holdfast"}) unless count by (cluster) (holdfast_protected_index)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No node of {{ $labels.cluster }} is seen to lead: perhaps nobody is backed up'
+          next: holdfast status
+      - alert: HoldfastTwoSitesActive
+        expr: count by (cluster) (count by (cluster, site) (holdfast_site{role="ACTIVE"})) > 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Both sites of {{ $labels.cluster }} act: the older one has not heard of the failover'
+          next: mend the line between the sites, or stop the older one
+      - alert: HoldfastNewEpoch
+        expr: max by (cluster) (holdfast_epoch) > min by (cluster) (min_over_time(holdfast_epoch[30m]))
+        labels: {severity: warning}
+        annotations:
+          summary: 'A site of {{ $labels.cluster }} has taken over, or gone on alone'
+          next: holdfast status
+      - alert: HoldfastNotScraped
+        expr: absent(up{job="holdfast"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Prometheus knows no node of Holdfast'
+          next: give it the job holdfast
