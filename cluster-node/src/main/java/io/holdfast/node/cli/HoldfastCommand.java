@@ -92,6 +92,7 @@ public final class HoldfastCommand implements Runnable {
                     UndeleteCommand.class,
                     GcCommand.class,
                     SiteCommand.class,
+                    UpgradeCommand.class,
                     IdentifierCommand.class,
                     CompletionCommand.class,
                     ManCommand.class);

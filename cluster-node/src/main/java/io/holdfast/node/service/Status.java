@@ -32,6 +32,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Release;
 import io.holdfast.standard.Site;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -221,7 +222,8 @@ public final class Status {
                                         leader.filter(l -> l.id().equals(self)).isPresent(),
                                         c.epoch().toString(),
                                         log.appliedIndex(),
-                                        nowMoment())));
+                                        nowMoment(),
+                                        Release.CURRENT.toString())));
         for (PeerWatch.Seen seen : watch.all()) {
             Optional<SiteDescription> d = seen.description();
             members.add(
@@ -235,7 +237,8 @@ public final class Status {
                             leader.filter(l -> l.id().equals(seen.node().id())).isPresent(),
                             d.flatMap(SiteDescription::promise).map(Epoch::toString).orElse(null),
                             d.map(SiteDescription::appliedIndex).orElse(-1L),
-                            seen.atMicros() == 0 ? null : Moment.of(seen.atMicros())));
+                            seen.atMicros() == 0 ? null : Moment.of(seen.atMicros()),
+                            d.map(SiteDescription::version).orElse(null)));
         }
         return members;
     }
@@ -252,7 +255,8 @@ public final class Status {
             boolean leader,
             @Nullable String epoch,
             long applied,
-            @Nullable Moment contact) {
+            @Nullable Moment contact,
+            @Nullable String version) {
         return new StatusView.Member(
                 node.id(),
                 site.word(),
@@ -262,7 +266,8 @@ public final class Status {
                 leader,
                 epoch,
                 applied,
-                contact);
+                contact,
+                version);
     }
 
     private <T> List<T> ask(List<Callable<T>> questions) {

@@ -47,6 +47,7 @@ import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.Release;
 import io.holdfast.standard.ResourceFormat;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
@@ -162,6 +163,7 @@ final class Targets {
                 "knock",
                 Knock::parse,
                 new Knock(ID, token.proof(), "mark", Keys.generate(chance).getPublic()).print());
+        text("release", Release::parse, "0.2", "1.10.3");
         text("epoch", Epoch::parse, "3.dr", "1.local");
         text("retention", Retention::parse, "P30D, last 3, monthly 12", "P35D");
         ZonedDateTime now = ZonedDateTime.of(2026, 12, 17, 19, 0, 0, 0, ZoneOffset.UTC);

@@ -170,7 +170,8 @@ public final class FakeNodeApi implements NodeApi {
                                         true,
                                         "1.local",
                                         17,
-                                        NOON),
+                                        NOON,
+                                        "0.2"),
                                 new StatusView.Member(
                                         "d1",
                                         "dr",
@@ -180,6 +181,7 @@ public final class FakeNodeApi implements NodeApi {
                                         false,
                                         null,
                                         -1,
+                                        null,
                                         null)),
                         List.of(
                                 new StatusView.Store(

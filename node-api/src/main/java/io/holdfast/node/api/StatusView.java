@@ -128,6 +128,7 @@ public record StatusView(
      * @param epoch newest epoch that it obeys
      * @param appliedIndex newest log entry applied there; -1 when unknown
      * @param lastContact when it was last heard
+     * @param version of its program, when it was last heard
      */
     public record Member(
             String node,
@@ -138,7 +139,8 @@ public record StatusView(
             boolean leader,
             @Nullable String epoch,
             long appliedIndex,
-            @Nullable Moment lastContact) {}
+            @Nullable Moment lastContact,
+            @Nullable String version) {}
 
     /**
      * One chunk store.

@@ -1,0 +1,106 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.StatusView.Member;
+import io.holdfast.standard.Release;
+import io.holdfast.standard.Site;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Which nodes are still to be upgraded, and whether the next one can be now.
+ *
+ * @param target the version that all are to run
+ * @param nodes all of them, in the order of their upgrade: who writes the log comes after all who read it
+ * @param obstacles why no node should be stopped now, in sentences; empty when nothing speaks against it
+ * @param next whose turn it is; absent when all are done, or there is an obstacle
+ */
+record UpgradePlan(String target, List<Node> nodes, List<String> obstacles, @Nullable String next) {
+    /** The one release whose status names no versions. */
+    private static final Release SILENT = new Release(0, 1, 0);
+
+    /**
+     * One node.
+     *
+     * @param version that it runs; absent when that is not known
+     */
+    record Node(String node, String site, @Nullable String version, boolean done) {}
+
+    /**
+     * The plan for a cluster.
+     *
+     * @param oldest that the target can share a cluster with
+     * @param replication as the status has it
+     */
+    static UpgradePlan of(
+            Release target,
+            Release oldest,
+            List<Member> members,
+            String activeSite,
+            String replication,
+            int openJobs) {
+        List<Node> nodes = new ArrayList<>();
+        List<String> obstacles = new ArrayList<>();
+        Comparator<Member> order =
+                Comparator.comparing((Member m) -> m.site().equals(activeSite))
+                        .thenComparing(m -> m.site().equals(Site.WITNESS.word()))
+                        .thenComparing(Member::leader)
+                        .thenComparing(Member::node);
+        for (Member member : members.stream().sorted(order).toList()) {
+            Optional<Release> runs = release(member);
+            nodes.add(
+                    new Node(
+                            member.node(),
+                            member.site(),
+                            runs.map(Release::toString).orElse(null),
+                            runs.equals(Optional.of(target))));
+            obstacle(member, target, oldest)
+                    .ifPresent(why -> obstacles.add("Node " + member.node() + " " + why));
+        }
+        Optional<String> next = nodes.stream().filter(n -> !n.done()).map(Node::node).findFirst();
+        if (next.isPresent()) {
+            if (members.stream().noneMatch(Member::leader)) {
+                obstacles.add("No node leads. Wait for one: holdfast status");
+            }
+            if (!List.of("SYNC", "NONE").contains(replication)) {
+                obstacles.add("Replication is " + replication + ". Wait for SYNC: holdfast status");
+            }
+            if (openJobs > 0) {
+                obstacles.add("Jobs are running: " + openJobs + ". Let them end: holdfast jobs");
+            }
+        }
+        return new UpgradePlan(
+                target.toString(),
+                List.copyOf(nodes),
+                List.copyOf(obstacles),
+                obstacles.isEmpty() ? next.orElse(null) : null);
+    }
+
+    private static Optional<Release> release(Member member) {
+        if (!member.reachable()) {
+            return Optional.empty();
+        }
+        return member.version() == null ? Optional.of(SILENT) : Release.parse(member.version());
+    }
+
+    private static Optional<String> obstacle(Member member, Release target, Release oldest) {
+        if (!member.reachable()) {
+            return Optional.of("does not answer. Start it, or wait for it: holdfast status");
+        }
+        Release runs = release(member).orElse(null);
+        if (runs == null) {
+            return Optional.of("runs a version that this program cannot read. Ask with that one.");
+        }
+        if (runs.compareTo(target) > 0) {
+            return Optional.of("runs the newer " + runs + ". Ask with that program.");
+        }
+        if (runs.compareTo(oldest) < 0) {
+            return Optional.of("runs " + runs + ". Upgrade all nodes to " + oldest + " first.");
+        }
+        return List.of("ACTIVE", "STANDBY", "WITNESS").contains(member.role())
+                ? Optional.empty()
+                : Optional.of("is " + member.role() + ". Let it settle: holdfast status");
+    }
+}
