@@ -40,6 +40,11 @@ public final class Desk implements Commands.Holdfast, AutoCloseable {
 
     /** A desk that every machine can be reached from. */
     public static Desk of(ClusterBackend backend) throws IOException {
+        return of(backend, System.getProperty("java.class.path"));
+    }
+
+    /** The same with the {@code holdfast} command of other jars. It ends with its backend at the latest. */
+    public static Desk of(ClusterBackend backend, String classPath) throws IOException {
         return new Desk(
                 backend.atDesk(
                         List.of(
@@ -49,7 +54,7 @@ public final class Desk implements Commands.Holdfast, AutoCloseable {
                                 "--enable-native-access=ALL-UNNAMED",
                                 "--sun-misc-unsafe-memory-access=allow",
                                 "-cp",
-                                System.getProperty("java.class.path"),
+                                classPath,
                                 DeskProgram.class.getName())));
     }
 

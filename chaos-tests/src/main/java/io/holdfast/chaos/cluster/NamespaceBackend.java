@@ -1,16 +1,11 @@
 package io.holdfast.chaos.cluster;
 
 import io.holdfast.chaos.fault.ClockShift;
-import io.holdfast.chaos.fault.DiskFull;
 import io.holdfast.chaos.fault.FaultUnavailable;
 import io.holdfast.chaos.fault.VirtualNetwork;
 import java.io.File;
 import java.io.IOException;
-import java.nio.file.FileVisitResult;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -23,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 /** Machines as network namespaces of this one: plain processes, a bridge, nftables. Root only. */
 public final class NamespaceBackend implements ClusterBackend {
     private static final long RESTART_MILLIS = 1000;
-    private static final List<String> COPY = List.of("cp", "-a");
 
     private final VirtualNetwork network;
     private final ClusterProcesses processes;
@@ -37,11 +31,12 @@ public final class NamespaceBackend implements ClusterBackend {
         final Machine machine;
         final List<Ending> endings = new ArrayList<>();
         boolean wanted;
-        @Nullable DiskFull disk;
+        final Disk disk;
         @Nullable ClockShift clock;
 
         Host(Machine machine) {
             this.machine = machine;
+            this.disk = new Disk(machine.disk());
         }
     }
 
@@ -98,22 +93,7 @@ public final class NamespaceBackend implements ClusterBackend {
     @Override
     public synchronized void limitDisk(String machine, long bytes)
             throws IOException, FaultUnavailable {
-        Host host = host(machine);
-        Path folder = host.machine.disk();
-        Path before = folder.resolveSibling(folder.getFileName() + ".before");
-        Files.createDirectories(folder);
-        Files.move(folder, before);
-        host.disk = DiskFull.mount(folder, bytes);
-        List<String> copy = new ArrayList<>(COPY);
-        copy.addAll(List.of(before + "/.", folder.toString()));
-        try {
-            if (new ProcessBuilder(copy).inheritIO().start().waitFor() != 0) {
-                throw new IOException("cannot copy " + before + " to " + folder);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new java.io.InterruptedIOException("copying " + before);
-        }
+        host(machine).disk.limit(bytes);
     }
 
     @Override
@@ -210,46 +190,19 @@ public final class NamespaceBackend implements ClusterBackend {
         return network.heal();
     }
 
-    private synchronized DiskFull disk(String machine) {
-        DiskFull disk = host(machine).disk;
-        if (disk == null) {
-            throw new IllegalStateException("the disk of " + machine + " has no limit");
-        }
-        return disk;
-    }
-
     @Override
     public void fill(String machine, long leave) throws IOException {
-        disk(machine).fill(leave);
+        host(machine).disk.limited().fill(leave);
     }
 
     @Override
     public void free(String machine) throws IOException {
-        disk(machine).free();
+        host(machine).disk.limited().free();
     }
 
     @Override
     public synchronized void wipe(String machine) throws IOException {
-        Path disk = host(machine).machine.disk();
-        Files.walkFileTree(
-                disk,
-                new SimpleFileVisitor<>() {
-                    @Override
-                    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-                            throws IOException {
-                        Files.deleteIfExists(file);
-                        return FileVisitResult.CONTINUE;
-                    }
-
-                    @Override
-                    public FileVisitResult postVisitDirectory(Path folder, @Nullable IOException e)
-                            throws IOException {
-                        if (!folder.equals(disk)) {
-                            Files.deleteIfExists(folder);
-                        }
-                        return FileVisitResult.CONTINUE;
-                    }
-                });
+        host(machine).disk.wipe();
     }
 
     @Override
@@ -321,9 +274,7 @@ public final class NamespaceBackend implements ClusterBackend {
         network.close();
         for (Host host : hosts.values()) {
             try {
-                if (host.disk != null) {
-                    host.disk.close();
-                }
+                host.disk.close();
             } catch (IOException e) {
                 System.err.println("The disk of " + host.machine.name() + " stays: " + e);
             }

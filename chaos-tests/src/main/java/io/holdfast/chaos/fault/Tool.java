@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** Runs a small command of the system to its end. */
 final class Tool {
@@ -35,6 +36,17 @@ final class Tool {
             Thread.currentThread().interrupt();
             throw new java.io.InterruptedIOException(command[0]);
         }
+    }
+
+    /** A command that runs another one in the network namespace of a process. */
+    static List<String> inside(long pid, List<String> command) {
+        return Stream.concat(
+                        Stream.of("nsenter", "--net=/proc/" + pid + "/ns/net"), command.stream())
+                .toList();
+    }
+
+    static String mustInside(long pid, String... command) throws IOException {
+        return must(inside(pid, List.of(command)).toArray(String[]::new));
     }
 
     static String must(String... command) throws IOException {

@@ -13,8 +13,6 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,10 +42,9 @@ public final class VirtualNetwork implements AutoCloseable {
             """;
 
     private final Map<String, Cable> cables = new LinkedHashMap<>();
-    private final List<SlowLink> slow = new ArrayList<>();
+    private final Delays delays = new Delays();
     private final @Nullable Process hub;
     private long droppedBefore;
-    private int queues;
 
     /** A machine's namespace, the bridge's port that its cable is in, and its addresses. */
     private record Cable(Process holder, String port, List<String> addresses) {}
@@ -151,20 +148,12 @@ public final class VirtualNetwork implements AutoCloseable {
 
     /** A command that runs another one on a machine: {@code Process.pid()} is the other one's. */
     public synchronized List<String> on(String machine, List<String> command) {
-        return inside(cable(machine).holder(), command);
+        return Tool.inside(cable(machine).holder().pid(), command);
     }
 
     /** A command that runs another one at the hub. */
     public List<String> atHub(List<String> command) {
-        return hub == null ? command : inside(hub, command);
-    }
-
-    private static List<String> inside(Process holder, List<String> command) {
-        List<String> all = new ArrayList<>();
-        all.add("nsenter");
-        all.add("--net=/proc/" + holder.pid() + "/ns/net");
-        all.addAll(command);
-        return all;
+        return hub == null ? command : Tool.inside(hub.pid(), command);
     }
 
     private void hub(String... command) throws IOException {
@@ -189,41 +178,14 @@ public final class VirtualNetwork implements AutoCloseable {
     public synchronized void delay(
             Collection<String> left, Collection<String> right, Duration oneWay)
             throws IOException, FaultUnavailable {
-        Machine.requireTool("iptables", "iptables");
-        int queue = queues++;
-        List<Long> pids =
-                Stream.concat(left.stream(), right.stream())
-                        .map(machine -> cable(machine).holder().pid())
-                        .toList();
-        try {
-            slow.add(new SlowLink(pids, queue, oneWay));
-        } catch (IOException e) {
-            throw new FaultUnavailable("packets cannot be queued here: " + e.getMessage());
-        }
-        hold(left, right, queue);
-        hold(right, left, queue);
+        delays.add(ends(left), ends(right), oneWay);
     }
 
-    /** Packets that arrive at these machines from the others go through a queue. */
-    private void hold(Collection<String> at, Collection<String> from, int queue)
-            throws IOException {
-        String sources =
-                from.stream()
-                        .flatMap(machine -> cable(machine).addresses().stream())
-                        .collect(Collectors.joining(","));
-        for (String machine : at) {
-            at(
-                    machine,
-                    "iptables",
-                    "-I",
-                    "INPUT",
-                    "-s",
-                    sources,
-                    "-j",
-                    "NFQUEUE",
-                    "--queue-num",
-                    Integer.toString(queue));
-        }
+    private List<Delays.End> ends(Collection<String> machines) {
+        return machines.stream()
+                .map(this::cable)
+                .map(cable -> new Delays.End(cable.holder().pid(), cable.addresses()))
+                .toList();
     }
 
     private String pair(String from, String to) {
@@ -236,31 +198,29 @@ public final class VirtualNetwork implements AutoCloseable {
      * @return how many packets were dropped since the last time
      */
     public synchronized long heal() throws IOException {
-        if (!slow.isEmpty()) {
-            for (String machine : cables.keySet()) {
-                at(machine, "iptables", "-F", "INPUT");
-            }
-            slow.forEach(SlowLink::close);
-            slow.clear();
-        }
+        delays.heal();
         hub("nft", "flush set bridge chaos cut");
         String rules =
                 Tool.must(atHub(List.of("nft", "list table bridge chaos")).toArray(String[]::new));
-        Matcher counter = COUNTER.matcher(rules);
-        if (!counter.find()) {
-            throw new IOException("no counter in: " + rules);
-        }
-        long all = Long.parseLong(counter.group(1));
+        long all = dropped(rules);
         long since = all - droppedBefore;
         droppedBefore = all;
         return since;
     }
 
+    /** How many packets the rules that nft lists have counted. */
+    static long dropped(String rules) throws IOException {
+        Matcher counter = COUNTER.matcher(rules);
+        if (!counter.find()) {
+            throw new IOException("no counter in: " + rules);
+        }
+        return Long.parseLong(counter.group(1));
+    }
+
     /** The namespaces go as soon as no process is in them any more. */
     @Override
     public synchronized void close() {
-        slow.forEach(SlowLink::close);
-        slow.clear();
+        delays.close();
         List<Process> holders = new ArrayList<>();
         cables.values().forEach(c -> holders.add(c.holder()));
         if (hub != null) {
