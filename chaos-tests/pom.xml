@@ -15,6 +15,8 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>cluster-node</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
+    <!-- Newer than the Micronaut platform's, which brings JUnit 4. -->
+    <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><version>2.0.5</version><scope>test</scope></dependency>
   </dependencies>
 
   <build>

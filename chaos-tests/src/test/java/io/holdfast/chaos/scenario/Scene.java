@@ -76,14 +76,41 @@ final class Scene implements AutoCloseable {
         void of(ClusterBackend backend) throws IOException, FaultUnavailable;
     }
 
+    /** Where a cluster runs. */
+    interface Machines {
+        ClusterBackend in(Path folder) throws Exception;
+    }
+
+    /** Plain processes of this build, each in a network namespace. */
+    static ClusterBackend namespaces(Path folder) throws Exception {
+        ClusterBackend backend = Required.orSkip(() -> NamespaceBackend.create(folder));
+        Training.prepare(System.out::println);
+        return backend;
+    }
+
     /** A cluster that runs, in SYNC, with one piece that is DR_PROTECTED. */
     static Scene start(String profile, Preparation preparation) throws Exception {
+        return start(Scene::namespaces, profile, preparation);
+    }
+
+    /** The same on other machines. */
+    static Scene start(Machines machines, String profile, Preparation preparation)
+            throws Exception {
+        return start(machines, profile, preparation, null);
+    }
+
+    /** The same, made and run by the built checkout of another release. A machine's next start upgrades it. */
+    static Scene startWith(Path release, String profile) throws Exception {
+        return start(Scene::namespaces, profile, _ -> {}, release);
+    }
+
+    private static Scene start(
+            Machines machines, String profile, Preparation preparation, @Nullable Path release)
+            throws Exception {
         Path folder = Files.createTempDirectory("holdfast-scene-");
-        ClusterBackend backend = Required.orSkip(() -> NamespaceBackend.create(folder));
-        Scene scene = new Scene(folder, backend, Profile.of(profile));
+        Scene scene = new Scene(folder, machines.in(folder), Profile.of(profile));
         try {
-            Training.prepare(System.out::println);
-            scene.begin(preparation);
+            scene.begin(preparation, release);
             return scene;
         } catch (Exception | AssertionError e) {
             scene.close();
@@ -106,13 +133,15 @@ final class Scene implements AutoCloseable {
                         ((Number) Files.getAttribute(folder, "unix:gid")).longValue());
     }
 
-    private void begin(Preparation preparation) throws Exception {
+    private void begin(Preparation preparation, @Nullable Path release) throws Exception {
+        Commands maker =
+                release == null ? holdfast : holdfast.from(Desk.of(backend, classPath(release)));
         for (int i = 0; i < 12; i++) {
             Path below = Files.createDirectories(source.resolve("folder-" + i % 3));
             TreeChanges.writeRandom(below.resolve("file-" + i), 1 + i * 30_000L, i);
         }
         Path passphrase = Files.writeString(folder.resolve("passphrase"), UUID.randomUUID() + "\n");
-        holdfast.init(profile.name(), passphrase, profile.hosts());
+        maker.init(profile.name(), passphrase, profile.hosts());
         for (String server : profile.servers()) {
             List<String> addresses = new ArrayList<>(profile.addresses(server));
             if (server.equals(profile.dr().getFirst())) {
@@ -123,9 +152,11 @@ final class Scene implements AutoCloseable {
                             server, addresses, programs.data(server), programs.server(server)));
         }
         preparation.of(backend);
-        backend.start(profile.servers());
+        for (String server : profile.servers()) {
+            firstStart(server, release, "server", programs.serverConfig(server));
+        }
         awaitStatus("an ACTIVE local site", s -> s.role().equals("ACTIVE") && s.leader() != null);
-        holdfast.addClient(
+        maker.addClient(
                 CLIENT,
                 source,
                 "--address",
@@ -135,9 +166,49 @@ final class Scene implements AutoCloseable {
                 "--critical");
         agent(LOCAL_AGENT, "crit-local", "10.10.11.22");
         agent(DR_AGENT, "crit-dr", "10.50.4.22");
-        backend.start(List.of(LOCAL_AGENT, DR_AGENT));
+        firstStart(LOCAL_AGENT, release, "agent", programs.agentConfig("crit-local"));
+        firstStart(DR_AGENT, release, "agent", programs.agentConfig("crit-dr"));
+        awaitListening(LOCAL_AGENT);
         awaitWell("local");
         protect(backUp());
+    }
+
+    private void firstStart(String machine, @Nullable Path release, String program, Path config)
+            throws IOException {
+        if (release == null) {
+            backend.start(List.of(machine));
+        } else {
+            backend.startInstead(machine, ofRelease(release, program, config));
+        }
+    }
+
+    /** The command line of the {@code server} or {@code agent} of another release. */
+    static List<String> ofRelease(Path release, String program, Path config) {
+        return List.of(
+                "env",
+                "HOLDFAST_NO_BUILD=1",
+                "HOLDFAST_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Djava.io.tmpdir=" + config.getParent(),
+                release.resolve("holdfast").toString(),
+                program,
+                "--config",
+                config.toString());
+    }
+
+    private static String classPath(Path release) {
+        return Stream.of(
+                        "chaos-tests/target/*",
+                        "cluster-node/target/*",
+                        "cluster-node/target/dist/lib/*")
+                .map(jars -> release.resolve(jars).toString())
+                .collect(Collectors.joining(":"));
+    }
+
+    /** Waits until an agent has said that it is ready. */
+    void awaitListening(String agent) throws Exception {
+        await(
+                agent + " to listen",
+                () -> backend.tail(agent, Integer.MAX_VALUE),
+                log -> log.stream().anyMatch(line -> line.contains("listens on")));
     }
 
     private void agent(String name, String folderName, String host) throws IOException {

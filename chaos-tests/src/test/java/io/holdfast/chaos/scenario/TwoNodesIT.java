@@ -66,9 +66,15 @@ class TwoNodesIT {
 
     private Scene scene;
 
+    Scene.Machines machines() {
+        return Scene::namespaces;
+    }
+
     @BeforeAll
     void aCluster() throws Exception {
-        scene = Scene.start("p2-small", backend -> backend.limitDisk("d1", DR_DISK_BYTES));
+        scene =
+                Scene.start(
+                        machines(), "p2-small", backend -> backend.limitDisk("d1", DR_DISK_BYTES));
     }
 
     @AfterAll

@@ -1,0 +1,345 @@
+package io.holdfast.chaos.cluster;
+
+import com.github.dockerjava.api.DockerClient;
+import com.github.dockerjava.api.exception.ConflictException;
+import com.github.dockerjava.api.model.Capability;
+import com.github.dockerjava.api.model.Network.Ipam;
+import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.chaos.fault.Router;
+import io.holdfast.standard.Release;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.testcontainers.DockerClientFactory;
+import org.testcontainers.containers.BindMode;
+import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.Network;
+import org.testcontainers.containers.startupcheck.StartupCheckStrategy;
+
+/**
+ * Machines as containers of the shipped images, by Testcontainers; each /16, so each site, is a network
+ * of its own. A machine is a container that only holds its addresses; every start of its program is
+ * another one, with the image's own entry point and user. Of a command line of {@link Programs} the
+ * arguments count, and faults; no other program runs here. Needs {@code ops/packaging/with-images}.
+ */
+public final class ContainerBackend implements ClusterBackend {
+    private static final int NODE_USER = 6543;
+
+    private final DockerClient docker = DockerClientFactory.lazyClient();
+    private final Path work;
+    private final Router router;
+    private final Map<String, Network> networks = new HashMap<>();
+    private final Map<String, Host> hosts = new HashMap<>();
+    private final List<Process> guests = new ArrayList<>();
+
+    private static final class Shipped extends GenericContainer<Shipped> {
+        Shipped(String program) {
+            super("holdfast-" + program + ":" + Release.CURRENT);
+            withImagePullPolicy(_ -> false);
+        }
+    }
+
+    private static final class Host {
+        final Machine machine;
+        final Shipped holder;
+        final Disk disk;
+        final List<Ending> endings = new ArrayList<>();
+        @Nullable Shipped program;
+        int starts;
+        boolean wanted;
+
+        Host(Machine machine, Shipped holder) {
+            this.machine = machine;
+            this.holder = holder;
+            this.disk = new Disk(machine.disk());
+        }
+    }
+
+    /**
+     * No machines yet.
+     *
+     * @param work folder for logs; agents see all of it, a server its own folder alone
+     */
+    public ContainerBackend(Path work) throws IOException {
+        String engine = System.getenv("HOLDFAST_ENGINE_PID");
+        if (engine == null) {
+            throw new IOException("There is no engine: run this by ops/packaging/with-images");
+        }
+        this.work = work;
+        this.router = new Router(Long.parseLong(engine));
+        Files.createDirectories(work.resolve("logs"));
+    }
+
+    private synchronized Host host(String machine) {
+        return Objects.requireNonNull(hosts.get(machine), machine);
+    }
+
+    private synchronized String id(String machine) {
+        return Objects.requireNonNull(host(machine).program, machine).getContainerId();
+    }
+
+    @Override
+    public synchronized void add(Machine machine) throws IOException {
+        String address = machine.addresses().getFirst();
+        String subnet = address.replaceFirst("[0-9]+\\.[0-9]+$", "0.0/16");
+        Shipped holder =
+                new Shipped("agent")
+                        .withNetwork(networks.computeIfAbsent(subnet, ContainerBackend::network))
+                        .withCommand("infinity")
+                        .withCreateContainerCmdModifier(
+                                c -> c.withEntrypoint("sleep").withIpv4Address(address));
+        holder.start();
+        hosts.put(machine.name(), new Host(machine, holder));
+        router.attach(
+                machine.name(),
+                holder.getCurrentContainerInfo().getState().getPidLong(),
+                machine.addresses());
+    }
+
+    private static Network network(String subnet) {
+        Ipam addresses = new Ipam().withConfig(new Ipam.Config().withSubnet(subnet));
+        return Network.builder().createNetworkCmdModifier(c -> c.withIpam(addresses)).build();
+    }
+
+    @Override
+    public void start(Collection<String> machines) throws IOException {
+        for (String machine : machines) {
+            startInstead(machine, host(machine).machine.program());
+        }
+    }
+
+    @Override
+    public synchronized void startInstead(String machine, List<String> program) throws IOException {
+        if (isAlive(machine)) {
+            throw new IllegalStateException(machine + " runs already");
+        }
+        Host host = host(machine);
+        discard(host);
+        host.program =
+                container(program).withNetworkMode("container:" + host.holder.getContainerId());
+        host.program.start();
+        host.wanted = true;
+        int start = ++host.starts;
+        String id = id(machine);
+        Thread.ofPlatform()
+                .daemon()
+                .name("supervisor of " + machine)
+                .start(() -> supervise(host, program, id, start));
+    }
+
+    private Shipped container(List<String> program) throws IOException {
+        int config = program.indexOf("--config");
+        if (config < 1) {
+            throw new IllegalArgumentException("neither a server nor an agent: " + program);
+        }
+        boolean server = program.get(config - 1).equals("server");
+        Path seen = server ? Path.of(program.get(config + 1)).getParent() : work;
+        // With AOTMode=on a JVM does not start unless the image's cache fits.
+        String options =
+                program.stream()
+                        .filter(word -> word.startsWith("-Dholdfast.fault"))
+                        .collect(Collectors.joining(" ", "-XX:AOTMode=on ", ""));
+        Shipped container =
+                new Shipped(server ? "server" : "agent")
+                        .withCommand(
+                                program.subList(server ? config - 1 : config, program.size())
+                                        .toArray(String[]::new))
+                        .withEnv("HOLDFAST_JAVA_OPTS", options)
+                        .withFileSystemBind(seen.toString(), seen.toString(), BindMode.READ_WRITE)
+                        .withTmpFs(Map.of("/tmp", "noexec,mode=1777"));
+        if (server) {
+            try (Stream<Path> files = Files.walk(seen)) {
+                for (Path file : files.toList()) {
+                    Files.setAttribute(file, "unix:uid", NODE_USER);
+                }
+            }
+            container.withCreateContainerCmdModifier(
+                    c -> c.getHostConfig().withReadonlyRootfs(true).withCapDrop(Capability.ALL));
+        }
+        return container.withStartupCheckStrategy(
+                new StartupCheckStrategy() {
+                    @Override
+                    public StartupStatus checkStartupState(DockerClient client, String id) {
+                        return StartupStatus
+                                .SUCCESSFUL; // an early end is for the supervisor to see
+                    }
+                });
+    }
+
+    private int awaitEnd(String id) {
+        return docker.waitContainerCmd(id).start().awaitStatusCode();
+    }
+
+    private void supervise(Host host, List<String> program, String id, int start) {
+        String machine = host.machine.name();
+        try {
+            int exit = awaitEnd(id);
+            synchronized (this) {
+                if (!host.wanted || host.starts != start) {
+                    return;
+                }
+                host.endings.add(new Ending(exit, log(machine).orElseThrow()));
+            }
+            Thread.sleep(Duration.ofSeconds(1));
+            synchronized (this) {
+                if (host.wanted && host.starts == start) {
+                    startInstead(machine, program);
+                }
+            }
+        } catch (IOException | InterruptedException e) {
+            System.err.println(machine + " cannot be started again: " + e);
+        }
+    }
+
+    /** Takes away the container of a program, and keeps its log. */
+    private void discard(Host host) {
+        host.wanted = false;
+        if (host.program != null) {
+            log(host.machine.name());
+            host.program.stop();
+            host.program = null;
+        }
+    }
+
+    @Override
+    public synchronized void kill(Collection<String> machines) {
+        machines.forEach(machine -> host(machine).wanted = false);
+        List<String> ids = machines.stream().filter(this::isAlive).map(this::id).toList();
+        for (String id : ids) {
+            try {
+                docker.killContainerCmd(id).exec();
+            } catch (ConflictException endedMeanwhile) {
+                // As wished.
+            }
+        }
+        ids.forEach(this::awaitEnd);
+    }
+
+    @Override
+    public void pause(Collection<String> machines) {
+        machines.forEach(m -> docker.killContainerCmd(id(m)).withSignal("STOP").exec());
+    }
+
+    @Override
+    public void resume(Collection<String> machines) {
+        machines.forEach(m -> docker.killContainerCmd(id(m)).withSignal("CONT").exec());
+    }
+
+    @Override
+    public void cut(String from, String to) throws IOException {
+        router.cut(from, to);
+    }
+
+    @Override
+    public void delay(Collection<String> left, Collection<String> right, Duration oneWay)
+            throws IOException, FaultUnavailable {
+        router.delay(left, right, oneWay);
+    }
+
+    @Override
+    public long heal() throws IOException {
+        return router.heal();
+    }
+
+    @Override
+    public void limitDisk(String machine, long bytes) throws IOException, FaultUnavailable {
+        host(machine).disk.limit(bytes);
+    }
+
+    @Override
+    public void fill(String machine, long leave) throws IOException {
+        host(machine).disk.limited().fill(leave);
+    }
+
+    @Override
+    public void free(String machine) throws IOException {
+        host(machine).disk.limited().free();
+    }
+
+    @Override
+    public void wipe(String machine) throws IOException {
+        host(machine).disk.wipe();
+    }
+
+    @Override
+    public void ownClock(String machine) throws FaultUnavailable {
+        throw new FaultUnavailable("the shipped images have no libfaketime");
+    }
+
+    @Override
+    public void clock(String machine, Duration ahead) {
+        throw new IllegalStateException(machine + " has no clock of its own");
+    }
+
+    @Override
+    public synchronized boolean isAlive(String machine) {
+        Shipped program = host(machine).program;
+        return program != null && program.isRunning();
+    }
+
+    @Override
+    public synchronized List<Ending> endings(String machine) {
+        return List.copyOf(host(machine).endings);
+    }
+
+    @Override
+    public Process atDesk(List<String> command) throws IOException {
+        return guest(router.atDesk(command));
+    }
+
+    @Override
+    public Process beside(String machine, List<String> command) throws IOException {
+        return guest(router.on(machine, command));
+    }
+
+    private synchronized Process guest(List<String> command) throws IOException {
+        var log = ProcessBuilder.Redirect.appendTo(work.resolve("logs/guests.log").toFile());
+        guests.add(new ProcessBuilder(command).redirectError(log).start());
+        return guests.getLast();
+    }
+
+    @Override
+    public synchronized List<String> tail(String machine, int lines) {
+        Shipped program = hosts.containsKey(machine) ? host(machine).program : null;
+        List<String> all = program == null ? List.of() : program.getLogs().lines().toList();
+        return all.subList(Math.max(0, all.size() - lines), all.size());
+    }
+
+    /** {@inheritDoc} A copy of it as it is now. */
+    @Override
+    public synchronized Optional<Path> log(String machine) {
+        Host host = host(machine);
+        Path file = work.resolve("logs/" + machine + "-" + host.starts + ".log");
+        try {
+            return host.program == null
+                    ? Optional.empty()
+                    : Optional.of(Files.writeString(file, host.program.getLogs()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        guests.forEach(Process::destroyForcibly);
+        hosts.values().forEach(this::discard);
+        router.close();
+        for (Host host : hosts.values()) {
+            host.holder.stop();
+            host.disk.close();
+        }
+        networks.values().forEach(Network::close);
+    }
+}

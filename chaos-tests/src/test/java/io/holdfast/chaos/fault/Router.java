@@ -1,0 +1,99 @@
+package io.holdfast.chaos.fault;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * The network namespace of a container engine, which joins the bridges of its networks. Packets are
+ * dropped where they enter a bridge, so a cut holds between two networks and within one. Thread-safe.
+ */
+public final class Router implements AutoCloseable {
+    private static final String RULES =
+            """
+            table bridge chaos {
+              set cut { type ipv4_addr . ipv4_addr; }
+              chain links {
+                type filter hook prerouting priority -300;
+                ip saddr . ip daddr @cut counter drop
+              }
+            }
+            """;
+
+    private final long engine;
+    private final Map<String, Delays.End> ends = new HashMap<>();
+    private final Delays delays = new Delays();
+    private long droppedBefore;
+
+    /** In the namespace of this process. */
+    public Router(long engine) throws IOException {
+        this.engine = engine;
+        Tool.mustInside(engine, "nft", RULES);
+    }
+
+    /** A machine that has the first of these addresses gets the others. */
+    public synchronized void attach(String machine, long pid, List<String> addresses)
+            throws IOException {
+        ends.put(machine, new Delays.End(pid, addresses));
+        for (String address : addresses.subList(1, addresses.size())) {
+            Tool.mustInside(pid, "ip", "addr", "add", address + "/16", "dev", "eth0");
+        }
+    }
+
+    private synchronized Delays.End end(String machine) {
+        return Objects.requireNonNull(ends.get(machine), machine);
+    }
+
+    /** A command that runs another one with a machine's network. */
+    public List<String> on(String machine, List<String> command) {
+        return Tool.inside(end(machine).pid(), command);
+    }
+
+    /** A command that runs another one where every machine is reached. */
+    public List<String> atDesk(List<String> command) {
+        return Tool.inside(engine, command);
+    }
+
+    /** Packets from one machine to another are dropped. */
+    public void cut(String from, String to) throws IOException {
+        for (String source : end(from).addresses()) {
+            for (String target : end(to).addresses()) {
+                Tool.mustInside(
+                        engine,
+                        "nft",
+                        "add element bridge chaos cut { " + source + " . " + target + " }");
+            }
+        }
+    }
+
+    /** As {@link VirtualNetwork#delay}. */
+    public synchronized void delay(
+            Collection<String> left, Collection<String> right, Duration oneWay)
+            throws IOException, FaultUnavailable {
+        delays.add(
+                left.stream().map(this::end).toList(),
+                right.stream().map(this::end).toList(),
+                oneWay);
+    }
+
+    /** As {@link VirtualNetwork#heal}. */
+    public synchronized long heal() throws IOException {
+        delays.heal();
+        Tool.mustInside(engine, "nft", "flush set bridge chaos cut");
+        long since =
+                VirtualNetwork.dropped(Tool.mustInside(engine, "nft", "list table bridge chaos"))
+                        - droppedBefore;
+        droppedBefore += since;
+        return since;
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        delays.close();
+        Tool.mustInside(engine, "nft", "delete table bridge chaos");
+    }
+}

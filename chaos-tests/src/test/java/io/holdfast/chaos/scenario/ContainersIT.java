@@ -1,0 +1,16 @@
+package io.holdfast.chaos.scenario;
+
+import io.holdfast.chaos.cluster.ContainerBackend;
+import org.junit.jupiter.api.Tag;
+
+/**
+ * The same bad days in the shipped images, a network for each site: the line between them is cut, local
+ * is lost, DR takes over, local returns. Run it by {@code ops/packaging/with-images}.
+ */
+@Tag("packaged")
+class ContainersIT extends TwoNodesIT {
+    @Override
+    Scene.Machines machines() {
+        return ContainerBackend::new;
+    }
+}

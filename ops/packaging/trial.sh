@@ -1,0 +1,57 @@
+# shellcheck shell=bash
+# What the scripts beside this share that try packages and images. They run as root, and take away what they have started.
+# HOLDFAST_PACKAGES names a folder that ops/package has made; without it, they call that where the sources are newer.
+set -euo pipefail
+PATH=$PATH:/usr/sbin:/sbin
+root=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../..")
+packages=${HOLDFAST_PACKAGES:-$root/target/package}
+bare=$root/target/bare-debian
+
+say() { printf '== [%3d s] %s\n' $SECONDS "$*"; }
+die() { echo "FAILED: $*" >&2 && exit 1; }
+
+# needs PROGRAM PACKAGE
+needs() { command -v "$1" >/dev/null || die "$1 is missing; it is in package $2."; }
+
+# await WHAT COMMAND...
+await() {
+    local end=$((SECONDS + 180)) said
+    until said=$("${@:2}" 2>&1); do
+        ((SECONDS < end)) || die "waited three minutes for $1; last: $said"
+        sleep 3
+    done
+}
+
+# says TEXT COMMAND...: whether it prints that, whatever its exit code
+says() {
+    local said
+    said=$("${@:2}" 2>&1) || true
+    [[ $said == *"$1"* ]] || { echo "expected '$1' of '${*:2}', and got: $said" >&2 && return 1; }
+}
+
+# Sets $version.
+make_packages() {
+    if [[ -z ${HOLDFAST_PACKAGES:-} ]]; then
+        "$root/holdfast" --version >/dev/null # builds what is missing
+        if [[ ! -f $packages/SHA256SUMS || ! -f $packages/holdfast/lib/server.aot ||
+            -n $(find "$root"/*/src/main "$root/ops" -newer "$packages/SHA256SUMS" -print -quit) ]]; then
+            # shellcheck disable=SC2016 # of the inner shell
+            unshare --net sh -c 'ip link set lo up && exec "$0"' "$root/ops/package"
+        fi
+    fi
+    version=$("$packages/holdfast/bin/holdfast" --version)
+    version=${version#holdfast }
+}
+
+# The least of Debian 12 that boots, in $bare: no Java. Made once.
+make_bare_root() {
+    [[ ! -d $bare ]] || return 0
+    needs debootstrap debootstrap
+    say "debootstrap"
+    rm -rf --one-file-system "$bare.new"
+    mkdir -p "$bare.new"
+    unshare --mount debootstrap --variant=minbase --include=systemd,curl bookworm "$bare.new" >"$bare.log" 2>&1 ||
+        die "debootstrap: $(tail -5 "$bare.log")"
+    rm "$bare.new"/var/cache/apt/archives/*.deb
+    mv "$bare.new" "$bare"
+}
