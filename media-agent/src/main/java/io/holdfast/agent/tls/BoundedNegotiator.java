@@ -12,14 +12,20 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
 import io.grpc.netty.shaded.io.netty.util.concurrent.ScheduledFuture;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /** TLS as gRPC does it, for connections whose peer is bounded. This is the one place where gRPC shows them so early. */
 final class BoundedNegotiator implements ProtocolNegotiator {
+    private static final Complaints COMPLAINTS =
+            new Complaints(LoggerFactory.getLogger(BoundedNegotiator.class), System::nanoTime);
+
     private final ProtocolNegotiator tls;
     private final BiFunction<Channel, Http2Connection, AfterHandshake> met;
 
@@ -32,6 +38,9 @@ final class BoundedNegotiator implements ProtocolNegotiator {
 
     /** Of each agent, on all ports of this process. */
     private static final Map<PeerIdentity, FrameBuffers.Kept> OF_AGENTS = new ConcurrentHashMap<>();
+
+    /** Connections of one channel to an agent: the one in use, and older ones on which calls go on. */
+    static final int MOST_TO_AGENT = 16;
 
     /** In which a peer that may call nothing gets to know why, in seconds. */
     private static final long REFUSAL_SECONDS = 5;
@@ -119,17 +128,38 @@ final class BoundedNegotiator implements ProtocolNegotiator {
     }
 
     /**
-     * Of a node that calls an agent: {@link FrameBuffers} counts what that answers.
+     * Of a node that calls an agent: {@link FrameBuffers} counts what that answers, {@link BoundedStreams} its streams:
+     * it may push some of its own for as long as it has not acknowledged that we want none.
      *
      * @param agent for the log
      */
     static BoundedNegotiator toAgent(String agent, SslContext context) {
         FrameBuffers.Kept kept = new FrameBuffers.Kept();
+        Queue<Channel> open = new ConcurrentLinkedQueue<>();
         return new BoundedNegotiator(
                 InternalProtocolNegotiators.tls(context, null, null),
-                (_, http) ->
-                        new AfterHandshake(
-                                _ -> new FrameBuffers(agent, kept, false).ofAnswersOn(http)));
+                (channel, http) ->
+                        new AfterHandshake(_ -> {
+                            makeRoom(agent, open, channel);
+                            http.addListener(new BoundedStreams(agent, kept, channel));
+                            return new FrameBuffers(agent, kept, false).ofAnswersOn(http);
+                        }));
+    }
+
+    /** gRPC connects anew when it is sent away, and leaves it to the peer to close the old connection. */
+    private static void makeRoom(String agent, Queue<Channel> open, Channel newest) {
+        open.add(newest);
+        var _ = newest.closeFuture().addListener(_ -> open.remove(newest));
+        Channel oldest = open.size() > MOST_TO_AGENT ? open.poll() : null;
+        if (oldest != null) {
+            COMPLAINTS.tell(
+                    "Closed a connection of "
+                            + agent
+                            + ": it keeps "
+                            + MOST_TO_AGENT
+                            + " newer ones open");
+            cut(oldest);
+        }
     }
 
     @Override

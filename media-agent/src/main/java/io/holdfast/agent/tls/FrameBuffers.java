@@ -40,6 +40,8 @@ final class FrameBuffers extends ChannelDuplexHandler {
     private static final int HEADER_BYTES = 9;
     private static final int DATA = 0;
     private static final int HEADERS = 1;
+    private static final int RESET = 3;
+    private static final int RESET_BYTES = 4;
     private static final int PING = 6;
     private static final int PING_BYTES = 8;
     private static final int ACK = 1;
@@ -279,13 +281,14 @@ final class FrameBuffers extends ChannelDuplexHandler {
         }
     }
 
-    /** Whether it only answers a frame without a message. All else gives the peer reason for one: gRPC sends many pings. */
+    /** Whether it only answers a frame without a message, or one for a call that is over. All else gives the peer reason for one: gRPC sends many pings. */
     private static boolean isAnswer(ByteBuf frame) {
         int start = frame.readerIndex();
         return switch (frame.readableBytes()) {
             case HEADER_BYTES, HEADER_BYTES + PING_BYTES ->
                     (frame.getByte(start + 3) == SETTINGS || frame.getByte(start + 3) == PING)
                             && (frame.getByte(start + 4) & ACK) != 0;
+            case HEADER_BYTES + RESET_BYTES -> frame.getByte(start + 3) == RESET;
             default -> false;
         };
     }

@@ -239,4 +239,17 @@ class FrameBuffersTest {
         assertThat(pass(channel, headers)).isEmpty();
         assertThat(channel.isOpen()).isFalse();
     }
+
+    /** A byte for a call that is over is answered by a reset, as often as the peer likes. */
+    @Test
+    void resetsEarnAPeerNothing() {
+        EmbeddedChannel channel = channel();
+        var _ = pass(channel, PREFACE);
+        for (int i = 0; i < 10 * FrameBuffers.MOST_IDLE_FRAMES && channel.isOpen(); i++) {
+            channel.writeOutbound(Unpooled.wrappedBuffer(frame(3, 0, 4)));
+            ((ByteBuf) channel.readOutbound()).release();
+            var _ = pass(channel, frame(4, 0, 6));
+        }
+        assertThat(channel.isOpen()).isFalse();
+    }
 }

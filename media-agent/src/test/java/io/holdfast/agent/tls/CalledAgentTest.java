@@ -1,0 +1,148 @@
+package io.holdfast.agent.tls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.ManagedChannel;
+import io.holdfast.agent.proto.v1.DescribeRequest;
+import io.holdfast.agent.proto.v1.MediaAgentGrpc;
+import io.holdfast.standard.Endpoint;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A node calls a stolen agent, which answers with frames of HTTP/2 that no gRPC would send. */
+class CalledAgentTest {
+    private static final int HEADERS = 1;
+    private static final int SETTINGS = 4;
+    private static final int PUSH_PROMISE = 5;
+    private static final int PING = 6;
+    private static final int GOAWAY = 7;
+    private static final int END_HEADERS = 4;
+    private static final int FIRST_CALL = 3;
+    private static final int PATIENCE_MILLIS = 60_000;
+
+    /** The headers of {@code GET /} by https, as HPACK has them. */
+    private static final byte[] GET_ROOT = {(byte) 0x82, (byte) 0x87, (byte) 0x84};
+
+    private final TestPki pki = new TestPki();
+    private final List<SSLSocket> accepted = new ArrayList<>();
+    private ServerSocket thief;
+    private ManagedChannel channel;
+
+    @BeforeEach
+    void open() throws Exception {
+        SSLContext tls = SSLContext.getInstance("TLSv1.3");
+        tls.init(
+                new KeyManager[] {pki.member(PeerIdentity.AGENT, "evil").keyManager()}, null, null);
+        thief =
+                tls.getServerSocketFactory()
+                        .createServerSocket(0, 5, InetAddress.ofLiteral("127.0.0.1"));
+        thief.setSoTimeout(PATIENCE_MILLIS);
+        channel =
+                GrpcTls.channel(
+                        Endpoint.of("127.0.0.1", thief.getLocalPort()),
+                        pki.member(PeerIdentity.NODE, "l1"),
+                        Set.of(PeerIdentity.AGENT));
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        channel.shutdownNow();
+        for (SSLSocket socket : accepted) {
+            socket.close();
+        }
+        thief.close();
+    }
+
+    /** A new connection with one call, whose settings the thief never acknowledges. */
+    private SSLSocket called() throws IOException {
+        var _ =
+                MediaAgentGrpc.newFutureStub(channel)
+                        .withWaitForReady()
+                        .describe(DescribeRequest.getDefaultInstance());
+        SSLSocket socket = (SSLSocket) thief.accept();
+        accepted.add(socket);
+        socket.setSoTimeout(PATIENCE_MILLIS);
+        socket.setTcpNoDelay(true);
+        socket.setHandshakeApplicationProtocolSelector((_, _) -> "h2");
+        socket.getInputStream().skipNBytes(24);
+        socket.getOutputStream().write(frame(SETTINGS, 0, 0, new byte[0]));
+        readUntil(socket, HEADERS);
+        return socket;
+    }
+
+    private static byte[] frame(int type, int flags, int stream, byte[] content) {
+        return ByteBuffer.allocate(9 + content.length)
+                .putInt(content.length << 8 | type)
+                .put((byte) flags)
+                .putInt(stream)
+                .put(content)
+                .array();
+    }
+
+    private static void readUntil(SSLSocket socket, int type) throws IOException {
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        int head;
+        do {
+            head = in.readInt();
+            in.skipNBytes(5L + (head >>> 8));
+        } while ((head & 0xff) != type);
+    }
+
+    /** Whether the node still answers, after it has read these frames. */
+    private static boolean bears(SSLSocket socket, byte[]... frames) throws IOException {
+        try {
+            for (byte[] frame : frames) {
+                socket.getOutputStream().write(frame);
+            }
+            // The answer to the first may have been on its way when the connection was cut.
+            for (int i = 0; i < 3; i++) {
+                socket.getOutputStream().write(frame(PING, 0, 0, new byte[8]));
+                readUntil(socket, PING);
+            }
+            return true;
+        } catch (SocketTimeoutException e) {
+            throw e;
+        } catch (IOException cut) {
+            return false;
+        }
+    }
+
+    @Test
+    void itCannotOpenStreamsWithoutEnd() throws IOException {
+        SSLSocket socket = called();
+        byte[][] promises = new byte[BoundedStreams.MOST][];
+        for (int i = 0; i < promises.length; i++) {
+            promises[i] =
+                    frame(
+                            PUSH_PROMISE,
+                            END_HEADERS,
+                            FIRST_CALL,
+                            ByteBuffer.allocate(7).putInt(2 + 2 * i).put(GET_ROOT).array());
+        }
+        assertThat(bears(socket)).isTrue();
+        assertThat(bears(socket, promises)).isFalse();
+    }
+
+    @Test
+    void connectionsThatItSendsAwayAndKeepsOpenAreCut() throws IOException {
+        byte[] goAway = frame(GOAWAY, 0, 0, ByteBuffer.allocate(8).putInt(FIRST_CALL).array());
+        for (int i = 0; i < BoundedNegotiator.MOST_TO_AGENT + 2; i++) {
+            assertThat(bears(called(), goAway)).isTrue();
+        }
+        assertThat(bears(accepted.getFirst())).isFalse();
+        assertThat(bears(accepted.getLast())).isTrue();
+    }
+}
