@@ -1,5 +1,6 @@
 package io.holdfast.agent.tls;
 
+import io.holdfast.agent.proto.v1.JobOrder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -144,5 +145,28 @@ class AgentMessagesTest {
                 .isInstanceOf(StatusRuntimeException.class)
                 .hasMessageContaining("gzip");
         assertThat(heard).hasNullValue();
+    }
+
+    /** Each takes three bytes on the wire, and fifty in memory. */
+    @Test
+    void shortMessagesOfManyValuesAreRefused() {
+        JobOrder.Builder order = JobOrder.newBuilder();
+        order.getBackupBuilder().addAllExclude(Collections.nCopies(3_000, "x"));
+        assertThatThrownBy(
+                        () -> MediaAgentGrpc.newBlockingStub(channel).run(order.build()).hasNext())
+                .as("it is read, and reaches the service")
+                .hasMessageContaining("UNIMPLEMENTED");
+        order.getTicketBuilder()
+                .addAllChain(Collections.nCopies(20_000, ByteString.copyFromUtf8("x")));
+        assertThatThrownBy(
+                        () -> MediaAgentGrpc.newBlockingStub(channel).run(order.build()).hasNext())
+                .hasMessageNotContaining("UNIMPLEMENTED");
+
+        answer =
+                DescribeReply.newBuilder()
+                        .addAllMethods(MANY.getMethodsList().subList(0, 20_000))
+                        .build();
+        assertThatThrownBy(() -> describe(DescribeRequest.getDefaultInstance()))
+                .hasStackTraceContaining("more than 10000 values");
     }
 }
