@@ -30,6 +30,9 @@ final class PutHandler implements StreamObserver<PutFrames> {
     /** What a frame counts for at least: an entry of an index, a place in memory, a part of an fsync. */
     private static final int LEAST_BYTES = 4096;
 
+    /** Answers that may wait until the sender has room: each takes thirty times its bytes in memory. */
+    private static final int UNREAD_BYTES = 1024;
+
     private static final Set<Purpose> PURPOSES = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
 
     private final ChunkStore store;
@@ -46,6 +49,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
     private Sessions.@Nullable Use use;
     private long appended;
     private long durable;
+    private long told;
     private long unsyncedBytes;
     private long heard;
     private boolean paused;
@@ -69,6 +73,8 @@ final class PutHandler implements StreamObserver<PutFrames> {
         this.agent = peer.role().equals(PeerIdentity.AGENT);
         this.replies = replies;
         replies.setOnCancelHandler(this::end);
+        replies.setOnReadyThreshold(UNREAD_BYTES);
+        replies.setOnReadyHandler(this::tellIfRoom);
         replies.disableAutoRequest();
         replies.request(1);
     }
@@ -248,6 +254,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
                 nanos = changed.awaitNanos(nanos);
             }
             if (!ended && halfClosed && appended == durable) {
+                tell();
                 ended = true;
                 replies.onCompleted();
             }
@@ -261,13 +268,11 @@ final class PutHandler implements StreamObserver<PutFrames> {
         long target;
         long bytes;
         long since;
-        PutReply.Builder reply = PutReply.newBuilder();
         lock.lock();
         try {
             target = appended;
             bytes = unsyncedBytes;
             since = heard;
-            reply.setDurableSequence(target);
         } finally {
             lock.unlock();
         }
@@ -280,7 +285,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
             durable = target;
             unsyncedBytes -= bytes;
             if (!ended) {
-                replies.onNext(reply.build());
+                tellIfRoom();
                 if (paused && unsyncedBytes < unsyncedBound) {
                     paused = false;
                     replies.request(1);
@@ -302,6 +307,26 @@ final class PutHandler implements StreamObserver<PutFrames> {
     static long answerAt(long since, long now) {
         long due = Math.max(since + TICK_NANOS, now);
         return due + Math.floorMod(-due, TICK_NANOS);
+    }
+
+    /** An answer says all that those before it would have said, so none is kept for a sender that does not read. */
+    private void tellIfRoom() {
+        lock.lock();
+        try {
+            if (!ended && replies.isReady()) {
+                tell();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Holds the lock. */
+    private void tell() {
+        if (told < durable) {
+            told = durable;
+            replies.onNext(PutReply.newBuilder().setDurableSequence(told).build());
+        }
     }
 
     private void fail(Throwable thrown) {
