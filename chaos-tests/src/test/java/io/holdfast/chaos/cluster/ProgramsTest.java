@@ -49,4 +49,12 @@ class ProgramsTest {
         assertThat(programs.server("l1")).contains("-Djava.io.tmpdir=/somewhere/cluster");
         assertThat(programs.agent("crit-local")).contains("-Djava.io.tmpdir=/somewhere/cluster");
     }
+
+    /** Else a stranger fills their heaps by handshakes: the JDK keeps what certificates it has parsed. */
+    @Test
+    void serversAndAgentsLetGoOfWhatTheJdkKeepsSoftly() throws Exception {
+        assertThat(List.of(file("server"), file("agent")))
+                .allSatisfy(
+                        options -> assertThat(options).contains("-XX:SoftRefLRUPolicyMSPerMB=0"));
+    }
 }

@@ -71,6 +71,7 @@ final class PeerVerifier {
     }
 
     Verified verify(List<X509Certificate> presented, Instant now) throws CertificateException {
+        requireSmall(presented);
         List<X509Certificate> path = presented.stream().filter(c -> !c.equals(root)).toList();
         if (path.isEmpty()) {
             throw new CertificateException(
@@ -115,6 +116,15 @@ final class PeerVerifier {
             throw new CertificateException("Refused " + identity + ": an authority is no peer");
         }
         return new Verified(identity, notBefore, notAfter, links(identity, path));
+    }
+
+    /** Before anything else is asked of them: those of a handshake of gRPC are parsed only then, at forty times their size. */
+    private static void requireSmall(List<X509Certificate> presented) throws CertificateException {
+        long bytes = 0;
+        for (X509Certificate certificate : presented) {
+            bytes += certificate.getEncoded().length;
+        }
+        TlsMaterial.requireSmallChain(bytes);
     }
 
     /** @throws CertificateException when an issuer has certified what it may not */

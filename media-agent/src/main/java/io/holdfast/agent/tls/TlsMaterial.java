@@ -545,4 +545,18 @@ public final class TlsMaterial {
             return new X509Certificate[0];
         }
     }
+
+    /**
+     * Refuses certificates by their size, before they are parsed. Each of ours has less than a kilobyte.
+     *
+     * @param bytes of all that a peer shows, in DER
+     * @throws CertificateException for more than any chain of a cluster has
+     */
+    public static void requireSmallChain(long bytes) throws CertificateException {
+        int most = 8 << 10;
+        if (bytes > most) {
+            throw new CertificateException(
+                    "Refused certificates of " + bytes + " bytes: a chain has at most " + most);
+        }
+    }
 }

@@ -24,9 +24,6 @@ record Signed(ByteString signature, List<ByteString> chain) {
     private static final String ALGORITHM = "SHA256withECDSA";
     private static final int MAX_CHAIN = 4;
 
-    /** Ours have less than one kilobyte; once parsed, one may take a hundred times its size. */
-    private static final int MAX_CERTIFICATE = 16 << 10;
-
     /**
      * Signs.
      *
@@ -64,12 +61,7 @@ record Signed(ByteString signature, List<ByteString> chain) {
         if (chain.isEmpty() || chain.size() > MAX_CHAIN) {
             throw new CertificateException("it shows " + chain.size() + " certificates");
         }
-        for (ByteString certificate : chain) {
-            if (certificate.size() > MAX_CERTIFICATE) {
-                throw new CertificateException(
-                        "it shows a certificate of " + certificate.size() + " bytes");
-            }
-        }
+        TlsMaterial.requireSmallChain(chain.stream().mapToLong(ByteString::size).sum());
         CertificateFactory factory = CertificateFactory.getInstance("X.509");
         List<X509Certificate> certificates = new ArrayList<>();
         for (ByteString certificate : chain) {

@@ -1,5 +1,14 @@
 package io.holdfast.agent.storage;
 
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.holdfast.agent.tls.GrpcServerHost;
+import java.net.InetSocketAddress;
+import java.util.Collections;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -331,13 +340,13 @@ class StolenAgentTest extends StorageContract {
     void ofLongCertificatesItReadsNone() throws Exception {
         byte[] padded =
                 Arrays.copyOf(
-                        PKI.member(PeerIdentity.NODE, "l1").chain().get(0).getEncoded(), 20_000);
+                        PKI.member(PeerIdentity.NODE, "l1").chain().get(0).getEncoded(), 9_000);
         Ticket ticket =
                 sign(backupTicket(1, "evil")).toBuilder()
                         .setChain(0, ByteString.copyFrom(padded))
                         .build();
         assertThat(refused(() -> open(ticket), ErrorDetail.Code.UNAUTHORIZED))
-                .hasMessageContaining("20000 bytes");
+                .hasMessageContaining("a chain has at most");
     }
 
     @Test
@@ -524,5 +533,52 @@ class StolenAgentTest extends StorageContract {
         putAll(victim, own, victims.below());
         assertThat(victim.commitPiece(own, victims.header()).committed()).isTrue();
         assertThat(victim.read(own, TestFrames.id(honest))).isEqualTo(honest);
+    }
+
+    /** Each would wait in the storage's memory for as long as the job lasts. */
+    @Test
+    void answersThatItLeavesNoRoomForDoNotPileUp() throws Exception {
+        ServerInterceptor noRoom =
+                new ServerInterceptor() {
+                    @Override
+                    public <A, B> ServerCall.Listener<A> interceptCall(
+                            ServerCall<A, B> call, Metadata headers, ServerCallHandler<A, B> next) {
+                        return next.startCall(
+                                new SimpleForwardingServerCall<>(call) {
+                                    @Override
+                                    public boolean isReady() {
+                                        return false;
+                                    }
+                                },
+                                headers);
+                    }
+                };
+        host =
+                GrpcServerHost.builder(PKI.member(PeerIdentity.STORAGE, "s1"))
+                        .listen(new InetSocketAddress("127.0.0.1", 0))
+                        .service(
+                                () -> ServerInterceptors.intercept(service, noRoom),
+                                StorageService.ROLES)
+                        .start();
+        open.add(host::abort);
+        BlockingQueue<Long> answers = new LinkedBlockingQueue<>();
+        try (StorageClient.PutStream put = evil().put(open(backupTicket(1, "evil")))) {
+            put.onDurable(answers::add);
+            // Each is more than may wait for the disk, and so has a sync of its own.
+            for (int i = 0; i < 3; i++) {
+                put.put(TestFrames.data(i, 1_100_000));
+            }
+            put.finish();
+        }
+        assertThat(answers).containsExactly(3L);
+    }
+
+    /** Once parsed they take forty times their size, and the JDK keeps them. */
+    @Test
+    void aLongChainIsRefusedWhereverItIsShown() {
+        var evil = PKI.member(PeerIdentity.AGENT, "evil");
+        var padded = new ArrayList<>(evil.chain());
+        padded.addAll(Collections.nCopies(40, evil.root()));
+        assertThatThrownBy(() -> evil.judge(padded)).hasMessageContaining("a chain has at most");
     }
 }
