@@ -287,7 +287,7 @@ final class JobEnds {
             more.put("root", piece.header().root().toString());
             more.put("files", Long.toString(outcome.getFilesTotal()));
             more.put("warnings", Long.toString(outcome.getWarnings()));
-            more.putAll(Shrinkage.fields(shrunk, outcome));
+            more.putAll(kept(job, Shrinkage.fields(shrunk, outcome)));
             if (outcome.getAfterFailed()) {
                 more.put(JobRecord.AFTER_FAILED, "true");
             }
@@ -335,7 +335,36 @@ final class JobEnds {
         UUID operation =
                 UUID.nameUUIDFromBytes(
                         ("job-ended/" + ended.job()).getBytes(StandardCharsets.UTF_8));
-        log.submitWhileLeading(ended, operation);
+        log.submitWhileLeading(kept(ended), operation);
+    }
+
+    private Map<String, String> kept(JobRecord job, Map<String, String> fields) {
+        Map<String, String> few = RecordShare.few(job, fields);
+        if (few.equals(fields) || !RecordShare.isUsedUp(log.state(), job.client())) {
+            return fields;
+        }
+        journal.error(
+                job.id(), RecordShare.CUT + ": not all of its disks and sources are watched for");
+        return few;
+    }
+
+    private Command.JobEnded kept(Command.JobEnded ended) {
+        if (ended.message().length() <= AgentWords.MAX_LINE_CHARS
+                || log.state()
+                        .job(ended.job())
+                        .filter(job -> RecordShare.isUsedUp(log.state(), job.client()))
+                        .isEmpty()) {
+            return ended;
+        }
+        journal.error(ended.job(), RecordShare.CUT + ": " + ended.message());
+        return new Command.JobEnded(
+                ended.job(),
+                ended.state(),
+                ended.row(),
+                ended.pieceHeader(),
+                ended.totals(),
+                AgentWords.line(ended.message()),
+                ended.stored());
     }
 
     private void acknowledge(JobRecord job) {

@@ -50,7 +50,10 @@ record Shrinkage(String source, How how, long before, long now) {
     /** In a catalog row's free fields: the folders on which a disk is mounted, or should be, in lines. */
     private static final String MOUNTED = "mounted";
 
-    /** How long that may be: it stands in the record for each backup. */
+    /** All that {@link #fields} may have. */
+    static final List<String> FIELDS = List.of(SOURCE_FILES, MOUNTED, JobRecord.LACKS);
+
+    /** How long the mounted folders may be: it stands in the record for each backup. */
     private static final int LONGEST_MOUNTED = 4_000;
 
     private static final int MOST_HALF_RESTORED = 5;
@@ -172,7 +175,7 @@ record Shrinkage(String source, How how, long before, long now) {
         return folders.stream().anyMatch(folder -> ClientResource.isIn(path, folder));
     }
 
-    private static List<String> sources(JobRecord job) {
+    static List<String> sources(JobRecord job) {
         List<String> parts = JobPlanner.parts(input(job));
         return parts.isEmpty() ? List.of(input(job).location()) : parts;
     }

@@ -593,4 +593,39 @@ class JobRunnerTest {
         assertThat(higher).isEmpty();
         assertThat(job(log).state()).isEqualTo(JobState.OPEN);
     }
+
+    /** Else some months of hourly reports leave no node the memory for a snapshot. */
+    @Test
+    void manyLongReportsDoNotFillTheRecord() throws Exception {
+        TlsMaterial crit = crit();
+        String story = "x".repeat(3_900);
+        ClusterLog log =
+                follow(
+                        cluster -> {
+                            for (int i = 2; i < 7; i++) {
+                                var _ =
+                                        cluster.end(
+                                                cluster.backup(TestCluster.CRIT, i),
+                                                JobState.FAILED,
+                                                "x".repeat(RecordShare.MOST_CHARS / 5 + 1));
+                            }
+                            var _ = cluster.backup(TestCluster.CRIT, 1, "incremental");
+                        },
+                        crit,
+                        order ->
+                                completed(store(crit, order))
+                                        .setMessage(story)
+                                        .addMounted("/data/db")
+                                        .addMounted("/data/" + story)
+                                        .addHalfRestored("/data/" + story));
+        JobRecord job = ended(log);
+        assertThat(job.message()).hasSizeLessThan(400);
+        assertThat(job.row().orElseThrow().optional())
+                .containsEntry("mounted", "/data/db")
+                .containsEntry("lacks", "/data");
+        assertThat(temp.resolve("logs/" + job.id() + ".log"))
+                .content()
+                .contains(RecordShare.CUT, story);
+        assertThat(RecordShare.isUsedUp(log.state(), TestCluster.NONCRIT)).isFalse();
+    }
 }
