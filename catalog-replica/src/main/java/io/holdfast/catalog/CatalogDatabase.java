@@ -9,6 +9,7 @@ import io.micronaut.transaction.support.DefaultTransactionDefinition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -405,7 +406,7 @@ public final class CatalogDatabase implements AutoCloseable {
                             + ", "
                             + upTo
                             + "]",
-                    "Rebuild this catalog from its storage");
+                    "Stop its node, and rebuild it there: holdfast catalog rebuild --config node.yml --anew");
         }
         return entries;
     }
@@ -498,6 +499,11 @@ public final class CatalogDatabase implements AutoCloseable {
                     }
                     return (long) rows.size();
                 });
+    }
+
+    /** A connection of the pool, outside of any transaction; the caller closes it. */
+    Connection connection() throws SQLException {
+        return CatalogContext.dataSource(context).getConnection();
     }
 
     /** Closes the connections; an embedded database, too. */

@@ -7,8 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
@@ -71,6 +77,77 @@ final class MariaDbCatalogTest extends CatalogContractTest {
             assertThat(catalog.lastSeq()).isEqualTo(last);
             assertThat(catalog.record(FIRST, row(6))).isEqualTo(last + 1);
             assertThat(catalog.list(CatalogFilter.all(), Optional.empty(), 10).pieces()).hasSize(6);
+        }
+    }
+
+    @Test
+    void aCatalogMovedThereAndBackKeepsEveryRow(@TempDir Path first, @TempDir Path last)
+            throws Exception {
+        CatalogDatabaseConfig start = CatalogDatabaseConfig.embedded(first);
+        CatalogDatabaseConfig there = config(6);
+        CatalogDatabaseConfig back = CatalogDatabaseConfig.embedded(last);
+        UUID identity;
+        try (CatalogDatabase catalog = CatalogDatabase.open(start)) {
+            identity = catalog.incarnation();
+            catalog.record(FIRST, row(1));
+            catalog.forget(Rows.SECOND, Rows.piece(1), "ended ");
+            catalog.apply(
+                    Rows.SECOND, Rows.ORIGIN, Rows.entries(1, 3), id -> !id.equals(Rows.header(2)));
+            catalog.rebuildFrom(Rows.SECOND, IntStream.range(10, 410).mapToObj(Rows::row));
+            assertThat(tables(catalog)).containsExactlyInAnyOrderElementsOf(CatalogMove.TABLES);
+        }
+        List<Object> all = everything(start);
+
+        assertThatThrownBy(() ->
+                        CatalogMove.move(
+                                start,
+                                there,
+                                _ -> {},
+                                () -> {
+                                    throw new IOException("broke off");
+                                }))
+                .hasMessage("broke off");
+        assertThat(CatalogMove.move(start, there, _ -> {}, () -> {}))
+                .containsEntry("piece_optional", 1206L)
+                .doesNotContainValue(0L);
+        assertThat(everything(there)).isEqualTo(all);
+        assertThat(everything(start))
+                .as("the old one has another identity")
+                .doesNotContain(identity);
+
+        assertThatThrownBy(() -> CatalogMove.move(there, there, _ -> {}, () -> {}))
+                .hasMessageContaining("already");
+        assertThatThrownBy(() -> CatalogMove.move(there, start, _ -> {}, () -> {}))
+                .hasMessageContaining("Name an empty database");
+        CatalogMove.move(there, back, _ -> {}, () -> {});
+        assertThat(everything(back)).isEqualTo(all);
+    }
+
+    private static List<String> tables(CatalogDatabase sqlite) throws Exception {
+        List<String> names = new ArrayList<>();
+        try (Connection connection = sqlite.connection();
+                Statement query = connection.createStatement();
+                ResultSet found =
+                        query.executeQuery(
+                                "SELECT name FROM sqlite_master WHERE type = 'table' AND name <> 'catalog_schema_history'")) {
+            while (found.next()) {
+                names.add(found.getString(1));
+            }
+        }
+        return names;
+    }
+
+    private static List<Object> everything(CatalogDatabaseConfig config) throws Exception {
+        try (CatalogDatabase catalog = CatalogDatabase.open(config)) {
+            CatalogStatus status = catalog.status();
+            return List.of(
+                    status.database(),
+                    status.lastSeq(),
+                    status.maxEpoch(),
+                    status.applied(),
+                    status.aside(),
+                    catalog.readOutbox(0, 1000),
+                    catalog.list(CatalogFilter.all().withForgotten(), Optional.empty(), 1000));
         }
     }
 
