@@ -1,0 +1,134 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ClosureProof;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.StoreException;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The frames in a store's folder, read without opening the store: it takes no lock and changes nothing, so the
+ * store may be running, or mounted read-only. It sees what was there when it began; what a sweep removes
+ * later reads as damaged. Takes 55 bytes of memory a frame. For one thread.
+ */
+public final class StoreReader implements Closeable {
+    private final Path folder;
+    private final PackHome home;
+    private final ChunkIndex index = new ChunkIndex(new SecureRandom().nextLong());
+    private final ClosureProof proof = new ClosureProof();
+    private final Set<ChunkId> pieces = new LinkedHashSet<>();
+    private final List<Finding> findings;
+
+    /**
+     * Reads the indexes of all packs, and the packs that have none.
+     *
+     * @throws IOException when the folder is no store
+     */
+    public StoreReader(Path folder) throws IOException {
+        this.folder = folder;
+        this.home = new FolderPackHome(folder, Disk.REAL);
+        FolderLoader found = FolderLoader.look(folder, home);
+        if (found.incarnation().isEmpty()) {
+            throw new IOException(
+                    "There is no chunk store at "
+                            + folder
+                            + ". Mount its disk, and name the folder that has the file STORE.");
+        }
+        found.load(pack -> pack.entries().forEach(entry -> add(pack.sequence(), entry)));
+        index.publish(index.size());
+        this.findings = found.findings();
+    }
+
+    private void add(int pack, PackIndexFile.Entry entry) {
+        index.add(
+                entry.id(),
+                entry.kind(),
+                pack,
+                entry.offset(),
+                entry.frameBytes(),
+                entry.damaged());
+        if (entry.kind() == FrameKind.PIECE) {
+            pieces.add(entry.id());
+        }
+    }
+
+    /** Packs that are gone or damaged, in words: which pieces they held, nobody can tell. */
+    public List<String> damage() {
+        return findings.stream()
+                .filter(f -> f.kind() == Finding.Kind.DAMAGE || f.kind() == Finding.Kind.PACK_LOST)
+                .map(Finding::message)
+                .toList();
+    }
+
+    /** The ids of all PIECE frames, each once, oldest first. */
+    public List<ChunkId> pieces() {
+        return List.copyOf(pieces);
+    }
+
+    /**
+     * A frame by its id, which is checked.
+     *
+     * @throws StoreException.Missing when it is not here
+     * @throws StoreException.Corrupt when its bytes have another id
+     */
+    public byte[] read(ChunkId id) throws IOException {
+        ChunkIndex.Located at = index.locate(id);
+        if (at == null) {
+            throw new StoreException.Missing("Chunk " + id + " is not in store " + folder);
+        }
+        byte[] frame = new byte[at.frameBytes()];
+        home.read(at.pack(), at.offset(), frame);
+        if (!Frame.id(frame).equals(id)) {
+            throw new StoreException.Corrupt(
+                    "Chunk " + id + " in " + home.packName(at.pack()) + " is damaged");
+        }
+        return frame;
+    }
+
+    /**
+     * Whether all below the root of a piece is here. Reads the nodes of its manifest that no piece before had,
+     * and none of its data.
+     */
+    public boolean isWhole(ChunkId root) throws IOException {
+        try {
+            return proof.missing(root, new Indexed()).isEmpty();
+        } catch (StoreException.Corrupt e) {
+            return false;
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        home.close();
+    }
+
+    private final class Indexed implements ClosureProof.Held {
+        @Override
+        public int number(ChunkId id) {
+            return index.held(id);
+        }
+
+        @Override
+        public ChunkId id(int number) {
+            return index.get(number).id();
+        }
+
+        @Override
+        public FrameKind kind(int number) {
+            return index.kind(number);
+        }
+
+        @Override
+        public List<ChunkId> children(ChunkId node) throws IOException {
+            byte[] frame = read(node);
+            return Frame.parse(frame, 0, frame.length).children();
+        }
+    }
+}
