@@ -154,7 +154,7 @@ final class CatalogCodec {
     private static CatalogException.Corrupt corrupt(OutboxEntity row, String why) {
         return new CatalogException.Corrupt(
                 "Outbox entry " + row.seq() + " about piece " + row.pieceId() + ": " + why,
-                "Rebuild this catalog from its storage");
+                "Stop its node, and rebuild it there: holdfast catalog rebuild --config node.yml --anew");
     }
 
     static String kind(CatalogChange change) {

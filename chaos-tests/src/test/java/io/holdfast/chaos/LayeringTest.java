@@ -61,6 +61,7 @@ class LayeringTest {
                     "lifetime",
                     "rehearsal",
                     "alerts",
+                    "recovery",
                     "service",
                     "server");
 

@@ -38,7 +38,7 @@ import javax.crypto.spec.SecretKeySpec;
  * 4       1      version, 2
  * 5       1      holder: 1 a P-256 key, 2 a passphrase
  * 6       1      content: 1 domain secret, 2 client secret, 3 content key of a piece's root,
- *                4 private recovery key (PKCS #8), 70 secret of an alert
+ *                4 private recovery key (PKCS #8), 5 the cluster's private key (PKCS #8), 70 secret of an alert
  * 7       1      reserved, 0
  * 8       32     subject: the domain's or client's UUID and 16 zeros; the id of the PIECE frame
  *                a P-256 key:
@@ -95,7 +95,9 @@ public final class KeySlot {
         /** The password or URL that an alert is sent with. */
         ALERT_SECRET(70),
         /** The private half of the cluster's recovery key. */
-        RECOVERY_KEY(4);
+        RECOVERY_KEY(4),
+        /** The private key that signs the MBR. */
+        CLUSTER_KEY(5);
 
         private final byte code;
 
@@ -221,6 +223,7 @@ public final class KeySlot {
             case ALERT_SECRET -> "secret of an alert";
             case ROOT_KEY -> "key of a data piece";
             case RECOVERY_KEY -> "recovery key";
+            case CLUSTER_KEY -> "cluster's key";
         };
     }
 

@@ -26,6 +26,9 @@ import java.util.function.Function;
  * signature <Ed25519|SHA256withECDSA> <base64>     of "holdfast-mbr-1\n" and the first line
  * }</pre>
  *
+ * <p>A fourth line may follow, with what a recovery needs: {@code keys <sha256 of the rest> <JSON>}. They are sealed, and
+ * not signed: the key that signs is among them.
+ *
  * <p>A file is read whole or not at all: version first, then checksum, signature, canonical form, and
  * then the fields, whose problems are told all at once.
  */
@@ -37,6 +40,7 @@ public final class MbrFormat {
     private static final String VERSION_KEY = "holdfastMbr";
     private static final String CHECKSUM = "sha256 ";
     private static final String SIGNATURE = "signature ";
+    private static final String SEALED_KEYS = "keys ";
     private static final int MAX_CHARS = 1 << 20;
     private static final byte[] PREFIX = "holdfast-mbr-1\n".getBytes(StandardCharsets.UTF_8);
     private static final Set<String> KEYS =
@@ -112,6 +116,27 @@ public final class MbrFormat {
         return fields(text, lines(text).body());
     }
 
+    /** The line that follows what {@link #print} gives in a file with keys. */
+    public static String keysLine(Json keys) {
+        return SEALED_KEYS + sha256(keys.print()) + " " + keys.print() + "\n";
+    }
+
+    /** The keys in a file; empty when it has none. @throws FormatException when their line is damaged */
+    public static Optional<Json> keys(String text) {
+        int from = text.indexOf("\n" + SEALED_KEYS) + 1;
+        if (from == 0) {
+            return Optional.empty();
+        }
+        Json keys =
+                Json.parse(
+                        text.substring(text.indexOf(' ', from + SEALED_KEYS.length()) + 1),
+                        MAX_CHARS);
+        if (!text.substring(from).equals(keysLine(keys))) {
+            throw new FormatException(WHAT, text, from, "keys that fit their sha256");
+        }
+        return Optional.of(keys);
+    }
+
     private record Lines(String body, String algorithm, String signature, int signatureAt) {}
 
     private static Lines lines(String text) {
@@ -121,7 +146,9 @@ public final class MbrFormat {
         int bodyTo = text.indexOf('\n');
         int sumTo = bodyTo < 0 ? -1 : text.indexOf('\n', bodyTo + 1);
         int end = sumTo < 0 ? -1 : text.indexOf('\n', sumTo + 1);
-        if (end < 0 || end != text.length() - 1) {
+        if (end < 0
+                || end != text.length() - 1
+                        && !(text.startsWith(SEALED_KEYS, end + 1) && keys(text).isPresent())) {
             refuseOtherVersion(text, bodyTo < 0 ? text : text.substring(0, bodyTo));
             throw new FormatException(
                     WHAT,

@@ -87,6 +87,9 @@ public final class FolderChunkStore implements CollectedStore {
         }
     }
 
+    /** How the names begin of the files in a store's folder in which its node keeps the cluster's record. */
+    public static final String RECORD = "RECORD";
+
     private final Path folder;
     private final PackHome home;
     private final UUID incarnation;
@@ -166,6 +169,15 @@ public final class FolderChunkStore implements CollectedStore {
                     });
         }
         return inventory;
+    }
+
+    /**
+     * Returns when nobody has the store in a folder open.
+     *
+     * @throws IOException when somebody has, or this user may not write there
+     */
+    public static void requireUnused(Path folder) throws IOException {
+        StoreLock.take(folder).close();
     }
 
     private FolderChunkStore(

@@ -30,6 +30,9 @@ final class FolderFiles {
         INDEXES(Outcome.STAYS, "indexes of packs: they say what is where in a pack"),
         PACK_LOST(Outcome.STAYS, "indexes without their pack: they say that it was lost"),
         STORE(Outcome.STAYS, "files STORE and LOCK: which store this is, and that it is open"),
+        RECORD(
+                Outcome.STAYS,
+                "copies of the cluster's record: a recovery from this store needs them"),
         WRITTEN(Outcome.STAYS, "just written: no piece refers to it before it is durable"),
         UNREADABLE(Outcome.STAYS, "damaged: no frame can be read there, nor which it was"),
         TEMPORARY(
@@ -113,7 +116,9 @@ final class FolderFiles {
         boolean store =
                 named.equals(root.resolve(StoreFile.NAME))
                         || named.equals(root.resolve(StoreLock.NAME));
-        if (pack == 0 && index == 0 && !store) {
+        if (name.startsWith(FolderChunkStore.RECORD) && root.equals(file.getParent())) {
+            add(Why.RECORD, bytes);
+        } else if (pack == 0 && index == 0 && !store) {
             add(Why.FOREIGN, bytes);
         } else if (temporary) {
             add(Why.TEMPORARY, bytes);

@@ -80,6 +80,8 @@ public final class HoldfastCommand implements Runnable {
                     AutoFailoverCommand.class,
                     AckPolicyCommand.class,
                     ReadmitCommand.class,
+                    RecoveryCommands.Recover.class,
+                    RecoveryCommands.VerifyMbr.class,
                     LossLedgerCommand.class,
                     ReconcileCommand.class,
                     RehearseCommand.class,

@@ -212,6 +212,9 @@ final class InitCommand implements Callable<Integer> {
                 "\n"
                         + "Keep safe:    the passphrase. It opens the data key, that issuer and the"
                         + " root.\n");
+        text.append("Keep apart:   a copy of ")
+                .append(folder.resolve("mbr.json"))
+                .append(". With the passphrase and one store it brings all back.\n");
         new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
                 .result(result, text.toString());
         return ExitCode.DONE;

@@ -58,6 +58,7 @@ final class RecordCommands {
     /** Catalogs. */
     @Command(
             name = "catalog",
+            subcommands = {RecoveryCommands.Rebuild.class, RecoveryCommands.Move.class},
             footer = {"", "Example: holdfast catalog list"})
     static final class Catalogs {}
 

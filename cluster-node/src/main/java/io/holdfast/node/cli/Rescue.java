@@ -10,7 +10,6 @@ import io.holdfast.node.init.ClusterFiles;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
-import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +18,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * An operator's access from a node's folder and the passphrase alone. It asks no site for it, so none has to be active.
@@ -54,12 +52,7 @@ record Rescue(NodeConfig node, Path home, CertificateAuthority members) {
                         Files.readString(node.mbr()),
                         ClusterFiles.readPublicKey(node.identity().resolve("cluster-pub.pem")));
         String name = "passphrase@" + node.node();
-        List<OperatorContext.Node> nodes =
-                Stream.of(Site.LOCAL, Site.DR)
-                        .flatMap(site ->
-                                mbr.nodes(site).stream()
-                                        .map(n -> new OperatorContext.Node(n.id(), site, n.rest())))
-                        .toList();
+        List<OperatorContext.Node> nodes = OperatorContext.nodesOf(mbr);
         Path nowhere = home.resolve("no-operator");
         return new ClusterClient(
                 new OperatorContext(

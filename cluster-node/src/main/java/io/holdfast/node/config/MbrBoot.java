@@ -28,6 +28,8 @@ import java.util.stream.Collectors;
  * the node opens it; an epoch in it is a hint and fences nothing.
  */
 public final class MbrBoot {
+    private static final int MAX_BYTES = 4 << 20;
+
     private final Predicate<String> canBind;
 
     /** With the addresses of this machine. */
@@ -67,13 +69,17 @@ public final class MbrBoot {
         return found;
     }
 
-    private static Mbr read(Path file) throws IOException {
+    /** What a file says, whoever has signed it. @throws IOException when it is no MBR */
+    public static Mbr read(Path file) throws IOException {
         FileAccess.requireReadable(file);
         if (!Files.isRegularFile(file)) {
             throw new IOException(
                     "There is no MBR at " + file + ". Name a copy of it, of any node: --mbr PATH");
         }
         try {
+            if (Files.size(file) > MAX_BYTES) {
+                throw new FormatException("MBR", Files.size(file) + " bytes", 0, "a small file");
+            }
             return MbrFormat.parseUnverified(Files.readString(file));
         } catch (FormatException | CharacterCodingException e) {
             throw new IOException(
@@ -162,14 +168,15 @@ public final class MbrBoot {
                 .toList();
     }
 
-    private static String shown(List<NodeAddress> nodes) {
+    /** Nodes with their hosts, for a message. */
+    public static String shown(List<NodeAddress> nodes) {
         return nodes.stream()
                 .map(n -> n.id() + " (" + n.host() + ")")
                 .collect(Collectors.joining(", "));
     }
 
     /** Whether an address is this machine's: a socket at any free port can be bound to it. */
-    private static boolean canBind(String host) {
+    public static boolean canBind(String host) {
         try (ServerSocket socket = new ServerSocket()) {
             socket.bind(new InetSocketAddress(host, 0));
             return true;

@@ -109,6 +109,9 @@ public record NodeConfig(
     /** Votes and stores no backup. */
     public static final String WITNESS = "witness";
 
+    /** Where a storage listens, unless it is told. */
+    public static final int STORAGE_PORT = 3456;
+
     /** Every role, sorted. */
     public static final List<String> ROLES =
             List.of(BACKUP_SERVER, CATALOG_SERVER, STORAGE, WITNESS);

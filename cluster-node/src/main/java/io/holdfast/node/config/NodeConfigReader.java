@@ -256,7 +256,7 @@ final class NodeConfigReader {
         ports.put("raft", section.number("raft", 1, 65535, 9871));
         ports.put("site", section.number("site", 1, 65535, 9872));
         int catalog = section.number("catalog", 1, 65535, 9873);
-        int store = section.number("storage", 1, 65535, 3456);
+        int store = section.number("storage", 1, 65535, NodeConfig.STORAGE_PORT);
         if (catalogServer) {
             ports.put("catalog", catalog);
         }

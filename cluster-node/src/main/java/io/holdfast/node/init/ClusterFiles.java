@@ -1,5 +1,6 @@
 package io.holdfast.node.init;
 
+import io.holdfast.agent.pki.Pem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -10,6 +11,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
+import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.Base64;
@@ -69,7 +71,7 @@ public final class ClusterFiles {
     }
 
     /** Whether something lies in a folder. */
-    static boolean isOccupied(Path folder) throws IOException {
+    public static boolean isOccupied(Path folder) throws IOException {
         if (!Files.exists(folder)) {
             return false;
         }
@@ -82,7 +84,7 @@ public final class ClusterFiles {
     }
 
     /** Deletes a folder that this run has made. */
-    static void delete(Path folder) throws IOException {
+    public static void delete(Path folder) throws IOException {
         if (!Files.exists(folder)) {
             return;
         }
@@ -91,6 +93,11 @@ public final class ClusterFiles {
                 Files.delete(path);
             }
         }
+    }
+
+    /** Reads the cluster's private key, in a node's identity folder. */
+    public static PrivateKey readClusterKey(Path identity) throws IOException {
+        return Pem.readKey(identity.resolve("cluster-key.pem"));
     }
 
     static String publicKeyPem(PublicKey key) {

@@ -1,5 +1,6 @@
 package io.holdfast.node.init;
 
+import io.holdfast.agent.DurableFile;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.Revocations;
@@ -24,6 +25,7 @@ import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.SecureRandom;
@@ -130,7 +132,10 @@ public final class ClusterInit {
         CertificateAuthority members = root.createIssuing("members", AUTHORITY_VALIDITY);
         members.seal(ClusterFiles.members(folder), passphrase);
         NodeEnrolment enrolment = new NodeEnrolment(members, Revocations.NONE, clock);
-        ClusterFiles.write(folder.resolve("mbr.json"), mbrText);
+        MbrKeys keys = MbrKeys.of(Keepsakes.issuer(folder), cluster, clusterKey, random);
+        DurableFile.writePrivate(
+                folder.resolve("mbr.json"),
+                (mbrText + MbrFormat.keysLine(keys.toJson())).getBytes(StandardCharsets.UTF_8));
         ClusterFiles.write(folder.resolve("resources.json"), seed);
         List<OperatorContext.Node> contextNodes = new ArrayList<>();
         for (Site site : plan.sites()) {

@@ -6,6 +6,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +16,7 @@ import java.nio.file.attribute.UserPrincipal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * What the {@code holdfast} command knows about a cluster: whom to ask, at both sites, and as whom.
@@ -45,6 +47,14 @@ public record OperatorContext(
 
     /** One node, and where its REST API listens. */
     public record Node(String id, Site site, Endpoint rest) {}
+
+    /** The nodes of an MBR that an operator asks: all but the witness. */
+    public static List<Node> nodesOf(Mbr mbr) {
+        return Stream.of(Site.LOCAL, Site.DR)
+                .flatMap(
+                        site -> mbr.nodes(site).stream().map(n -> new Node(n.id(), site, n.rest())))
+                .toList();
+    }
 
     /** The nodes of a site. */
     public List<Node> nodes(Site site) {

@@ -153,6 +153,23 @@ public final class JobPlanner {
         return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
     }
 
+    /** The backup that has made a row, where the record does not have it. */
+    public static Job backupOf(CatalogRecord row, ClientResource client, UUID job) {
+        List<Identifier.Param> read =
+                row.optional()
+                        .getOrDefault(SOURCES, "")
+                        .lines()
+                        .<Identifier.Param>map(part -> new KeyValue(SOURCE, part))
+                        .toList();
+        return new Job(
+                job,
+                Optional.empty(),
+                List.of(
+                        new Job.Pair(
+                                new Identifier(client.address(), "READ", read, row.dataPiece()),
+                                Identifier.parse(row.location()))));
+    }
+
     /** The piece that a backup makes: from the job's id, so that a repeated order names the same one. */
     public static UUID pieceFor(UUID job) {
         return Uuid7.of(

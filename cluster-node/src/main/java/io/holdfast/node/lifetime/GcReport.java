@@ -193,7 +193,8 @@ final class GcReport {
                                         .setStays(true)
                                         .setReason(
                                                 "no catalog lists it: its job has only just ended,"
-                                                        + " or only the other site knows it"))
+                                                        + " or only the other site knows it;"
+                                                        + " else see: holdfast catalog rebuild --help"))
                         .addAllEnded(
                                 CollectorClient.proto(
                                         StoreCollectors.ended(

@@ -182,7 +182,10 @@ public final class Lifetimes {
                     CatalogRow row = java.util.Objects.requireNonNull(rows.get(v.piece().id()));
                     long since =
                             changed.computeIfAbsent(row.record().client(), lookup::ruledMicros);
-                    return new Ruled(row, waiting(row.record(), v, since, nowMicros));
+                    return new Ruled(
+                            row,
+                            AfterRecovery.waiting(lookup.state(), delay, nowMicros, v)
+                                    .orElseGet(() -> waiting(row.record(), v, since, nowMicros)));
                 })
                 .toList();
     }
@@ -282,7 +285,7 @@ public final class Lifetimes {
         ClusterState state = log.state();
         Map<String, List<Command.Expiring>> pieces = new TreeMap<>();
         for (Ending ending : state.endings()) {
-            if (ending.dueMicros() > nowMicros) {
+            if (Math.max(ending.dueMicros(), AfterRecovery.until(state, delay)) > nowMicros) {
                 continue;
             }
             if (ending.piece().isEmpty()) {
@@ -527,7 +530,8 @@ public final class Lifetimes {
         throw new ApiException(
                 ApiException.Kind.NOT_FOUND,
                 "No catalog knows a data piece " + piece,
-                "See the pieces with: holdfast pieces");
+                "See the pieces with: holdfast pieces. Where a catalog has lost rows:"
+                        + " holdfast catalog rebuild --help");
     }
 
     private static String who(@org.jspecify.annotations.Nullable String operator) {

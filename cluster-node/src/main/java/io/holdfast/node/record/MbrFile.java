@@ -1,8 +1,9 @@
 package io.holdfast.node.record;
 
 import io.holdfast.agent.DurableFile;
-import io.holdfast.agent.pki.Pem;
 import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.init.Keepsakes;
+import io.holdfast.node.init.MbrKeys;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
@@ -11,9 +12,12 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPair;
 import java.security.PrivateKey;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +38,8 @@ public final class MbrFile implements AutoCloseable {
     private final Duration retry;
     private volatile Mbr current;
     private Mbr written;
+    private String keysLine = "";
+    private boolean keysAreNew;
     private Consumer<Mbr> onDisk = _ -> {};
     private @Nullable Thread retrying;
     private boolean closed;
@@ -85,7 +91,9 @@ public final class MbrFile implements AutoCloseable {
             Mbr mbr =
                     MbrFormat.parse(
                             text, ClusterFiles.publicKey(identity.resolve("cluster-pub.pem")));
-            return new MbrFile(file, Pem.readKey(identity.resolve("cluster-key.pem")), retry, mbr);
+            MbrFile opened = new MbrFile(file, ClusterFiles.readClusterKey(identity), retry, mbr);
+            opened.carryKeys(MbrKeys.in(text), identity);
+            return opened;
         } catch (FormatException | CharacterCodingException e) {
             throw new IOException(
                     "The MBR "
@@ -94,6 +102,32 @@ public final class MbrFile implements AutoCloseable {
                             + e.getMessage()
                             + ". Copy it from another node of the same cluster",
                     e);
+        }
+    }
+
+    /** The file keeps its keys; where the node's folder has a sealed issuer, they are made of that one. */
+    private synchronized void carryKeys(Optional<MbrKeys> had, Path identity) {
+        had.ifPresent(keys -> keysLine = MbrFormat.keysLine(keys.toJson()));
+        Path home = identity.resolveSibling("");
+        if (!Files.isDirectory(ClusterFiles.members(home))) {
+            return;
+        }
+        try {
+            Keepsakes issuer = Keepsakes.issuer(home);
+            if (had.filter(keys -> keys.issuer().equals(issuer)).isEmpty()) {
+                KeyPair pair =
+                        new KeyPair(
+                                ClusterFiles.readPublicKey(identity.resolve("cluster-pub.pem")),
+                                key);
+                keysLine =
+                        MbrFormat.keysLine(
+                                MbrKeys.of(issuer, current.cluster(), pair, new SecureRandom())
+                                        .toJson());
+                keysAreNew = true;
+                update(current);
+            }
+        } catch (IOException | FormatException e) {
+            LOG.error("The MBR {} gets no keys of the issuer in {}: {}", file, home, e.toString());
         }
     }
 
@@ -123,7 +157,7 @@ public final class MbrFile implements AutoCloseable {
 
     /** Whether the file holds the newest record. */
     synchronized boolean isWritten() {
-        return Objects.equals(written, current); // mostly the very same
+        return !keysAreNew && Objects.equals(written, current); // mostly the very same
     }
 
     private synchronized boolean write() {
@@ -131,7 +165,10 @@ public final class MbrFile implements AutoCloseable {
             return true;
         }
         try {
-            DurableFile.write(file, MbrFormat.print(current, key).getBytes(StandardCharsets.UTF_8));
+            DurableFile.writePrivate(
+                    file,
+                    (MbrFormat.print(current, key) + keysLine).getBytes(StandardCharsets.UTF_8));
+            keysAreNew = false;
         } catch (IOException e) {
             LOG.error(
                     "The MBR file {} was not rewritten and is older than the cluster's record; it"

@@ -181,7 +181,8 @@ public final class Peers implements AutoCloseable {
         throw new ApiException(
                 ApiException.Kind.NOT_FOUND,
                 "No catalog knows a data piece " + piece,
-                "See the pieces with: holdfast pieces");
+                "See the pieces with: holdfast pieces. Where a catalog has lost rows:"
+                        + " holdfast catalog rebuild --help");
     }
 
     /** Where the storage of an identifier's head is served at a site. */

@@ -114,7 +114,7 @@ final class RehearsalRun {
         }
     }
 
-    private void gap(String what) {
+    void gap(String what) {
         if (gaps.size() < MAX_FINDINGS) {
             gaps.add(what);
         }
@@ -159,7 +159,7 @@ final class RehearsalRun {
         step("snapshot", "log entry " + snapshot.entries() + ", " + snapshot.pieces() + " pieces");
 
         commandNanos = System.nanoTime();
-        SandboxSite site = new SandboxSite(sandbox, config, this::step);
+        SandboxSite site = new SandboxSite(sandbox.place(), config, this::step);
         sandboxLineage = site.lineage();
         ClusterState active = site.promote(before.epoch(), startMicros);
         sandboxEpoch = active.epoch();
@@ -327,7 +327,8 @@ final class RehearsalRun {
                     problem(
                             "Data piece "
                                     + piece
-                                    + " is shown as protected, and the catalog here lacks it");
+                                    + " is shown as protected, and the catalog here lacks it."
+                                    + " See: holdfast catalog rebuild --help");
                 }
             } else if (!sandbox.view().holds(row.get().row().header())) {
                 problem(

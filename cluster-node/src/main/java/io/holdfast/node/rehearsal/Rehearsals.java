@@ -216,6 +216,7 @@ public final class Rehearsals implements AutoCloseable {
                                     random))) {
                 opened(sandbox);
                 run.play(sandbox, catalog.orElseThrow());
+                RecoveryCheck.play(config, sandbox, run);
             }
             run.step("sandbox removed", "");
         } catch (InterruptedException e) {

@@ -157,7 +157,7 @@ final class Sandbox implements AutoCloseable {
     }
 
     /** Ratis ends the whole process when it cannot listen, so the port must stay free until then. */
-    private static int freePort(String host, RandomGenerator random) throws IOException {
+    static int freePort(String host, RandomGenerator random) throws IOException {
         IOException last = new IOException("no port was tried");
         for (int i = 0; i < TRIES; i++) {
             int port = FIRST_PORT + random.nextInt(PORTS);
@@ -225,9 +225,23 @@ final class Sandbox implements AutoCloseable {
         return production.tls().identity().cluster();
     }
 
-    /** Why its Raft server gave up; empty while it works. */
-    String broken() {
-        return broken;
+    /** Where a site takes over in it. */
+    SandboxSite.Place place() {
+        return new SandboxSite.Place(
+                node(),
+                folder,
+                tail,
+                guard,
+                raft,
+                () -> {
+                    requireGoingOn();
+                    return broken;
+                });
+    }
+
+    /** The PIECE frames of the store, without a list of all its frames. */
+    List<ChunkStore.Tailed> pieces() throws IOException {
+        return production.store().pieces();
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.holdfast.node.rehearsal;
 
+import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.epoch.StaleEpochException;
 import io.holdfast.modeswitch.ChangeKind;
 import io.holdfast.modeswitch.Decision;
@@ -19,9 +20,11 @@ import io.holdfast.replication.raft.Written;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Reply;
+import io.holdfast.replication.state.Tail;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -39,18 +42,28 @@ import java.util.function.BiConsumer;
 final class SandboxSite {
     private static final String REASON = "rehearsal";
 
-    private final Sandbox sandbox;
+    private final Place sandbox;
     private final Site site;
     private final BiConsumer<String, String> steps;
     private final Deque<SiteEvent> events = new ArrayDeque<>();
     private final UUID lineage = UUID.randomUUID();
     private SiteState state;
 
+    /** What it needs of a sandbox. */
+    record Place(
+            String node, Path folder, Tail tail, EpochGuard guard, RaftHost raft, Health health) {}
+
+    /** Whether a sandbox goes on. */
+    interface Health {
+        /** Why its Raft server gave up; empty while it works. @throws InterruptedException when it is stopped */
+        String broken() throws InterruptedException;
+    }
+
     /**
      * @param config production's, for its times
      * @param steps told what was done, and what came out of it
      */
-    SandboxSite(Sandbox sandbox, SiteConfig config, BiConsumer<String, String> steps) {
+    SandboxSite(Place sandbox, SiteConfig config, BiConsumer<String, String> steps) {
         this.sandbox = sandbox;
         this.site = config.site();
         this.steps = steps;
@@ -82,9 +95,9 @@ final class SandboxSite {
         events.add(new SiteEvent.Booted(SiteRole.STANDBY, epoch, sandbox.guard().max(), "", now));
         events.add(new SiteEvent.OperatorFailover(false, List.of()));
         while (!events.isEmpty()) {
-            sandbox.requireGoingOn();
-            if (!sandbox.broken().isEmpty()) {
-                throw new IOException("The sandbox's Raft server ended: " + sandbox.broken());
+            String broken = sandbox.health().broken();
+            if (!broken.isEmpty()) {
+                throw new IOException("The sandbox's Raft server ended: " + broken);
             }
             Decision decision = SiteMachine.step(state, events.remove());
             state = decision.state();

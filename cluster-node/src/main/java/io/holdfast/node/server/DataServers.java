@@ -11,7 +11,6 @@ import io.holdfast.agent.tls.GrpcServerHost;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.catalog.CatalogDatabase;
-import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.catalog.CatalogService;
 import io.holdfast.catalog.PieceGate;
 import io.holdfast.chunk.ChunkStore;
@@ -27,19 +26,20 @@ import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.rehearsal.Rehearsals;
-import io.holdfast.node.site.FaultPoint;
 import io.holdfast.node.site.SiteController;
+import io.holdfast.node.stores.CatalogHome;
+import io.holdfast.node.stores.RecordCopier;
 import io.holdfast.node.stores.StorageMoves;
 import io.holdfast.node.stores.StoreCollectors;
 import io.holdfast.node.view.Needs.Fact;
+import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -184,6 +184,24 @@ final class DataServers {
         };
     }
 
+    /** Keeps a copy of the record in the store, where the node has one. @return what is wrong with that */
+    Supplier<List<Fact>> copyRecord(RaftHost raft, ClusterLog log, EpochGuard guard, RaftFan events)
+            throws IOException {
+        if (!config.is(NodeConfig.STORAGE)) {
+            return List::of;
+        }
+        RecordCopier copier =
+                own(
+                        new RecordCopier(
+                                config,
+                                () -> raft.readTail(log.lineage()),
+                                guard::max,
+                                InstantSource.system()));
+        events.to(copier);
+        copier.start();
+        return copier::facts;
+    }
+
     CatalogDatabase serveCatalog(
             TlsMaterial tls,
             EpochGuard guard,
@@ -192,19 +210,8 @@ final class DataServers {
             Alarms alarms,
             Consumer<String> fatal)
             throws IOException {
-        NodeConfig.Catalog catalog = config.catalog().orElseThrow();
-        Path home = Files.createDirectories(config.data().resolve("catalog"));
-        // Where SQLite's driver unpacks its native part: the system's folder may forbid programs.
-        System.setProperty("org.sqlite.tmpdir", home.toString());
-        CatalogDatabaseConfig databaseConfig =
-                catalog.mariaDb().isEmpty()
-                        ? CatalogDatabaseConfig.embedded(home)
-                        : CatalogDatabaseConfig.of(
-                                catalog.mariaDb().get().url(),
-                                catalog.mariaDb().get().user(),
-                                Files.readAllLines(catalog.mariaDb().get().passwordFile())
-                                        .getFirst());
-        CatalogDatabase database = own(CatalogDatabase.open(databaseConfig, FaultPoint.catalog()));
+
+        CatalogDatabase database = own(CatalogHome.open(config));
         database.onBroken(why -> fatal.accept("The catalog must be opened again: " + why));
         own(
                 GrpcServerHost.builder(tls)

@@ -45,6 +45,7 @@ import io.holdfast.node.service.Status;
 import io.holdfast.node.site.GroupWatch;
 import io.holdfast.node.site.NodeSiteHandler;
 import io.holdfast.node.site.PeerWatch;
+import io.holdfast.node.site.RecoveredStart;
 import io.holdfast.node.site.SiteActions;
 import io.holdfast.node.site.SiteController;
 import io.holdfast.node.site.SiteOperations;
@@ -256,6 +257,7 @@ final class NodeServer implements AutoCloseable {
         // Bytes and catalog.
         DataServers data = new DataServers(config, started::add);
         Optional<FolderChunkStore> folder = data.openStore(ownStore);
+        Supplier<List<Fact>> copying = data.copyRecord(raft, log, guard, events);
         Optional<ChunkStore> store = folder.map(s -> s);
         Optional<TlsMaterial> storageTls = Optional.empty();
         if (store.isPresent()) {
@@ -423,6 +425,7 @@ final class NodeServer implements AutoCloseable {
                                 Stream.of(
                                                 pump.facts().stream(),
                                                 garbage.facts().stream(),
+                                                copying.get().stream(),
                                                 folder.stream()
                                                         .map(s -> DataServers.index(config, s)))
                                         .<Fact>flatMap(facts -> facts)
@@ -529,6 +532,7 @@ final class NodeServer implements AutoCloseable {
                                 Set.of(PeerIdentity.NODE))
                         .start());
         controller.start(role);
+        own(RecoveredStart.begin(config.data(), controller, watch));
         mbrFile.whenWritten(
                 next -> controller.post(new SiteEvent.SitesChanged(files.machineConfig(next))));
         group.start(controller.tempo());

@@ -30,13 +30,17 @@ import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.RoleFile;
 import io.holdfast.node.init.AlertSecret;
+import io.holdfast.node.init.Keepsakes;
+import io.holdfast.node.init.MbrKeys;
 import io.holdfast.node.recordfile.RecordFile;
 import io.holdfast.node.rest.TestPki;
+import io.holdfast.node.stores.RecordCopy;
 import io.holdfast.replication.proto.cluster.v1.State;
 import io.holdfast.replication.state.Applied;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Entry;
 import io.holdfast.replication.state.ReturnReport;
+import io.holdfast.replication.state.Tail;
 import io.holdfast.replication.state.UnknownVersionException;
 import io.holdfast.standard.CatalogRecordFormat;
 import io.holdfast.standard.Chunking;
@@ -57,10 +61,12 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
@@ -126,7 +132,33 @@ final class Targets {
 
     private void texts() throws IOException {
         String mbr = Files.readString(Path.of("../standard/src/test/resources/golden/mbr.txt"));
-        text("mbr", MbrFormat::parseUnverified, mbr);
+        KeyPair clusterKey = Keys.generate(new SecureRandom());
+        Json keys =
+                new MbrKeys(
+                                new Keepsakes(Map.of("ca/ca.pem", "text")),
+                                clusterKey.getPublic(),
+                                "c2xvdA==")
+                        .toJson();
+        text("mbr", MbrFormat::parseUnverified, mbr, mbr + MbrFormat.keysLine(keys));
+        text("mbr-keys", text -> MbrKeys.of(Json.parse(text)), keys.print());
+        RecordCopy copy =
+                new RecordCopy(
+                        "l1",
+                        Instant.EPOCH,
+                        ClusterState.NO_EPOCH,
+                        "",
+                        Tail.of(ID, 1, 1, ClusterState.empty(), List.of()));
+        targets.add(
+                new Target(
+                        "record-copy",
+                        List.of(copy.seal(clusterKey.getPrivate(), new SecureRandom())),
+                        Optional.empty(),
+                        bytes ->
+                                require(
+                                        RecordCopy.open(bytes, clusterKey.getPrivate())
+                                                .equals(copy),
+                                        "changed, and taken"),
+                        IO));
         text(
                 "json",
                 text -> {

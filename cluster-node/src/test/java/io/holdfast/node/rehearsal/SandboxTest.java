@@ -184,7 +184,7 @@ class SandboxTest {
         Map<String, Integer> before = bytes();
         long applied = raft.appliedIndex(TestCluster.LOCAL_LINEAGE);
         try (Sandbox sandbox = open()) {
-            SandboxSite site = new SandboxSite(sandbox, CONFIG, (_, _) -> {});
+            SandboxSite site = new SandboxSite(sandbox.place(), CONFIG, (_, _) -> {});
             ClusterState active = site.promote(TestCluster.FIRST, 1);
             assertThat(active.epoch()).isEqualTo(new Epoch(2, Site.DR));
             assertThat(active.resources()).hasSameSizeAs(cluster.state().resources());

@@ -256,6 +256,18 @@ public final class ClusterState {
         return s.site.forcedMicros;
     }
 
+    /** When this record was last taken from a store's copy, which may have lacked the newest changes; 0 for never. */
+    public long recoveredMicros() {
+        return s.site.recoveredMicros;
+    }
+
+    /** The same state, taken from a store's copy at this time: for the seed of a new lineage. */
+    public ClusterState recoveredAt(long micros) {
+        Sections next = new Sections(s);
+        next.site.recoveredMicros = micros;
+        return new ClusterState(next);
+    }
+
     /** Whether the passive site may take over without an operator, where there is a witness. */
     public boolean autoFailover() {
         return !s.site.autoFailoverOff;

@@ -149,7 +149,7 @@ final class SeedSection extends Section {
                 e -> all.journal.remember(e.getKey(), e.getValue().index(), e.getValue().reply()));
         all.site.repl = new ReplState(ReplState.Mode.ASYNC, now, 0);
         if (!completes && planted.isSeeded()) {
-            all.site.forcedMicros = now;
+            all.site.forcedMicros = planted.hasOneSite() ? 0 : now; // nobody will return
             List<Fork> more = new ArrayList<>(all.resources.forks);
             more.add(new Fork(change.epoch(), PersistentMap.empty()));
             all.resources.forks = List.copyOf(more);

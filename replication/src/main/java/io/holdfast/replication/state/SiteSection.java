@@ -34,6 +34,7 @@ final class SiteSection extends Section {
     List<LossEntry> loss = List.of();
     @Nullable Abandonment abandoned;
     long forcedMicros;
+    long recoveredMicros;
     boolean drIsNew;
     boolean autoFailoverOff;
     AckPolicy ackPolicy = AckPolicy.AVAILABILITY;
@@ -81,6 +82,7 @@ final class SiteSection extends Section {
                     .setReason(lost.reason());
         }
         b.setForcedMicros(forcedMicros)
+                .setRecoveredMicros(recoveredMicros)
                 .setDrIsNew(drIsNew)
                 .setAutoFailoverOff(autoFailoverOff)
                 .setProtectionPolicy(ackPolicy == AckPolicy.PROTECTION);
@@ -125,6 +127,7 @@ final class SiteSection extends Section {
                             Site.ofWord(a.getSite()), a.getTimeMicros(), a.getWho(), a.getReason());
         }
         forcedMicros = p.getForcedMicros();
+        recoveredMicros = p.getRecoveredMicros();
         drIsNew = p.getDrIsNew();
         autoFailoverOff = p.getAutoFailoverOff();
         ackPolicy = p.getProtectionPolicy() ? AckPolicy.PROTECTION : AckPolicy.AVAILABILITY;

@@ -1,0 +1,316 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.OwnStore;
+import io.holdfast.node.init.OpenedMbr;
+import io.holdfast.standard.Epoch;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** The commands that need no running cluster and no operator's context, but a node's own files, or the MBR. */
+final class RecoveryCommands {
+    private RecoveryCommands() {}
+
+    /** What all of them do around their work. */
+    abstract static class Offline implements Callable<Integer> {
+        @Spec CommandSpec spec = CommandSpec.create();
+
+        @Option(names = "--json", description = "Print one JSON value on stdout.")
+        private boolean json;
+
+        @Override
+        public final Integer call() throws Exception {
+            Output output =
+                    new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
+            Findings findings;
+            try (Output.Progress progress = output.progress()) {
+                findings = new Findings(progress::show);
+                run(
+                        ServiceLoader.load(RecoveryRunner.class).findFirst().orElseThrow(),
+                        findings,
+                        output);
+            }
+            findings.print(output);
+            return findings.isClean() ? ExitCode.DONE : withProblems();
+        }
+
+        abstract void run(RecoveryRunner runner, Findings findings, Output output) throws Exception;
+
+        int withProblems() {
+            return ExitCode.INCOMPLETE;
+        }
+    }
+
+    /** The MBR and what opens it. */
+    static final class Safe {
+        @Option(
+                names = "--mbr",
+                required = true,
+                paramLabel = "FILE",
+                description = "A copy of mbr.json, of any node; it may be old.")
+        private Path file = Path.of("");
+
+        @Option(
+                names = "--passphrase-file",
+                paramLabel = "FILE",
+                description = "First line: the passphrase that init was given. Default: ask.")
+        private @Nullable Path passphraseFile;
+
+        OpenedMbr open() throws IOException {
+            char[] passphrase = Passphrases.read(passphraseFile, false);
+            try {
+                return OpenedMbr.open(file, passphrase, InstantSource.system(), new SecureRandom());
+            } catch (WrongPassphrase e) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "The passphrase does not open the keys in " + file + "; nothing was done.",
+                        "Use the passphrase that init was given.");
+            } finally {
+                Arrays.fill(passphrase, '\0');
+            }
+        }
+    }
+
+    /** Makes a bare machine a node that was lost. */
+    @Command(
+            name = "recover",
+            description = {
+                "Make this bare machine a node that was lost, from the MBR and the passphrase.",
+                "",
+                "It needs the lost node's address or host name, and either other nodes that run, or a"
+                        + " store. It writes the folders of the node and of an operator, and says how to start."
+                        + " Exit code 6: recovered, but something is not whole, which it names."
+            },
+            footer = {
+                "",
+                "Example: holdfast recover --mbr /mnt/usb/mbr.json",
+                "         holdfast recover --mbr /mnt/usb/mbr.json --store /mnt/old/store"
+            })
+    static final class Recover extends Offline {
+        @Mixin private Safe safe = new Safe();
+
+        @Option(
+                names = "--dir",
+                paramLabel = "DIR",
+                defaultValue = "/srv/holdfast",
+                description = "Where nodes/ID and operator are made. Default: ${DEFAULT-VALUE}.")
+        private Path folder = Path.of("");
+
+        @Option(
+                names = "--store",
+                paramLabel = "DIR",
+                description =
+                        "A store that has survived, of either site; it becomes this node's."
+                                + " Default: nodes/ID/data/store, if one is there.")
+        private @Nullable Path store;
+
+        @Option(
+                names = "--node",
+                paramLabel = "ID",
+                description = "Which node this machine is. Default: the one whose address it has.")
+        private @Nullable String node;
+
+        @Option(
+                names = "--operator",
+                paramLabel = "NAME",
+                defaultValue = "recovery",
+                description = "Name of the operator who is made. Default: ${DEFAULT-VALUE}.")
+        private String operator = "";
+
+        @Option(
+                names = "--lost",
+                paramLabel = "NODE",
+                description = "Another node of this site that is lost for good; may be repeated.")
+        private Set<String> lost = new TreeSet<>();
+
+        @Option(
+                names = "--above",
+                paramLabel = "EPOCH",
+                description =
+                        "Go on above this epoch: where the cluster was recovered before, and the"
+                                + " store is a copy from before that.")
+        private @Nullable String above;
+
+        @Mixin private Confirmation confirmation = new Confirmation();
+
+        @Override
+        void run(RecoveryRunner runner, Findings findings, Output output) throws Exception {
+            RecoveryRunner.Wish wish =
+                    new RecoveryRunner.Wish(
+                            folder.toAbsolutePath().normalize(),
+                            Optional.ofNullable(store),
+                            Optional.ofNullable(node),
+                            operator,
+                            confirmation.reason(),
+                            lost,
+                            Optional.ofNullable(above).map(Epoch::parse));
+            try (OpenedMbr mbr = safe.open()) {
+                runner.recover(
+                        mbr,
+                        wish,
+                        what -> {
+                            findings.progress("");
+                            confirmation.require(mbr.mbr().name(), what, output);
+                        },
+                        findings);
+            }
+        }
+    }
+
+    /** Proves that a recovery would work. */
+    @Command(
+            name = "verify-mbr",
+            description = {
+                "Prove in a sandbox that this MBR and this passphrase bring the cluster back.",
+                "",
+                "It runs on any machine, beside production, and only reads. With --store it proves a"
+                        + " recovery from that store alone; without, from the nodes that run. Exit code 1: it"
+                        + " would not be whole."
+            },
+            footer = {
+                "",
+                "Example: holdfast verify-mbr --mbr /mnt/usb/mbr.json --store /srv/holdfast/nodes/l1/data/store"
+            })
+    static final class VerifyMbr extends Offline {
+        @Mixin private Safe safe = new Safe();
+
+        @Option(names = "--store", paramLabel = "DIR", description = "A store; it may be in use.")
+        private @Nullable Path store;
+
+        @Option(
+                names = "--pieces",
+                paramLabel = "N",
+                defaultValue = "1",
+                description =
+                        "How many of its newest backups are read to the last byte."
+                                + " Default: ${DEFAULT-VALUE}.")
+        private int pieces;
+
+        @Override
+        void run(RecoveryRunner runner, Findings findings, Output output) throws Exception {
+            if (pieces < 0) {
+                throw new Problem(ExitCode.USAGE, "--pieces is " + pieces + ".", "Give 0 or more.");
+            }
+            try (OpenedMbr mbr = safe.open()) {
+                runner.verify(mbr, Optional.ofNullable(store), pieces, findings);
+            }
+        }
+
+        @Override
+        int withProblems() {
+            return ExitCode.FAILED;
+        }
+    }
+
+    /** Fills a catalog from a store. */
+    @Command(
+            name = "rebuild",
+            description = {
+                "Give a catalog the rows that it lacks, from the backups in the store.",
+                "Run it on the node's machine, with the node stopped. It needs no passphrase, and may be"
+                        + " repeated. Exit code 6: some backups are not whole, which it names."
+            },
+            footer = {
+                "",
+                "Example: holdfast catalog rebuild --config /srv/holdfast/nodes/l1/node.yml"
+            })
+    static final class Rebuild extends Offline {
+        @Option(
+                names = "--config",
+                required = true,
+                paramLabel = "FILE",
+                description = "The node.yml of the node that serves the catalog.")
+        private Path file = Path.of("");
+
+        @Option(
+                names = "--store",
+                paramLabel = "DIR",
+                description = "A store of the same site; it is only read. Default: the node's own.")
+        private @Nullable Path store;
+
+        @Option(
+                names = "--anew",
+                description = "Set the SQLite database aside first: for one that is damaged.")
+        private boolean anew;
+
+        @Override
+        void run(RecoveryRunner runner, Findings findings, Output output) throws Exception {
+            NodeConfig node = NodeConfig.load(file);
+            runner.rebuildCatalog(
+                    node, store == null ? new OwnStore(node).folder() : store, anew, findings);
+        }
+    }
+
+    /** Moves a catalog to another database. */
+    @Command(
+            name = "move",
+            description = {
+                "Move a catalog between SQLite and MariaDB, with every row.",
+                "Run it on the node's machine, with the node stopped. It copies, compares, and then"
+                        + " changes node.yml. The old database keeps its rows."
+            },
+            footer = {
+                "",
+                "Example: holdfast catalog move --config node.yml --to sqlite",
+                "         holdfast catalog move --config node.yml --to jdbc:mariadb://db:3306/catalog --password-file db.txt"
+            })
+    static final class Move extends Offline {
+        @Option(
+                names = "--config",
+                required = true,
+                paramLabel = "FILE",
+                description = "The node.yml of the node that serves the catalog.")
+        private Path file = Path.of("");
+
+        @Option(
+                names = "--to",
+                required = true,
+                paramLabel = "DATABASE",
+                description = "sqlite, or jdbc:mariadb://HOST:PORT/DATABASE of an empty database.")
+        private String to = "";
+
+        @Option(
+                names = "--user",
+                paramLabel = "NAME",
+                defaultValue = "holdfast",
+                description = "Who logs on to MariaDB. Default: ${DEFAULT-VALUE}.")
+        private String user = "";
+
+        @Option(
+                names = "--password-file",
+                paramLabel = "FILE",
+                description = "First line: that user's password. The node reads it at every start.")
+        private @Nullable Path passwordFile;
+
+        @Override
+        void run(RecoveryRunner runner, Findings findings, Output output) throws Exception {
+            Optional<NodeConfig.MariaDb> mariaDb =
+                    Optional.ofNullable(passwordFile)
+                            .map(password ->
+                                    new NodeConfig.MariaDb(
+                                            to, user, password.toAbsolutePath().normalize()));
+            if (mariaDb.isPresent() ? !to.startsWith("jdbc:mariadb://") : !to.equals("sqlite")) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "--to takes sqlite alone, or jdbc:mariadb://HOST:PORT/DATABASE with --password-file.",
+                        "See: holdfast catalog move --help");
+            }
+            runner.moveCatalog(NodeConfig.load(file), mariaDb, findings);
+        }
+    }
+}

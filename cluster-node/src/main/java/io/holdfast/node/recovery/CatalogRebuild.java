@@ -1,0 +1,183 @@
+package io.holdfast.node.recovery;
+
+import io.holdfast.catalog.CatalogDatabase;
+import io.holdfast.catalog.CatalogException;
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.folder.StoreReader;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.cli.Findings;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.node.stores.PieceRows;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.Expiry;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.CatalogResource;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Gives a catalog a row for each backup in a store, and proves by their manifests that they are whole. It needs no key.
+ * Time grows with the backups and with the folders in them that differ, not with their bytes. Used once.
+ */
+final class CatalogRebuild {
+    private static final int BATCH = 500;
+
+    private final StoreReader store;
+    private final ClusterState state;
+    private final Findings findings;
+    private final List<CatalogRow> batch = new ArrayList<>();
+    private long pieces;
+    private long files;
+    private long added;
+    private long passedOver;
+    private boolean whole = true;
+
+    /** Sees each backup that has not expired, oldest first. */
+    interface Visitor {
+        /** Whether it gets a row. */
+        boolean takes(PieceRows.Found found) throws IOException;
+    }
+
+    CatalogRebuild(StoreReader store, ClusterState state, Findings findings) {
+        this.store = store;
+        this.state = state;
+        this.findings = findings;
+    }
+
+    /** The rows that belong into a node's database: all but those of catalogs that its site serves elsewhere. */
+    static Predicate<CatalogRecord> rowsOf(NodeConfig node, ClusterState state) {
+        RecordView lookup = RecordView.in(state);
+        Set<String> elsewhere =
+                lookup.catalogs().stream()
+                        .filter(c ->
+                                lookup.at(c.address(), node.site())
+                                        .filter(at -> !at.host().equals(node.listen().host()))
+                                        .isPresent())
+                        .map(CatalogResource::name)
+                        .collect(Collectors.toSet());
+        return row -> !elsewhere.contains(row.originCatalog());
+    }
+
+    /** Rows that are there stay as they are. A piece that has expired gets one, too: its tombstone needs it. */
+    void into(CatalogDatabase catalog, Predicate<CatalogRecord> belongs, Visitor visitor)
+            throws IOException {
+        store.damage().forEach(findings::problem);
+        PieceRows rows = new PieceRows(state);
+        List<ChunkId> ids = store.pieces();
+        for (int i = 0; i < ids.size(); i++) {
+            findings.progress("Reading backup " + (i + 1) + " of " + ids.size());
+            Optional<PieceRows.Found> found = header(ids.get(i)).map(rows::next);
+            if (found.isPresent()
+                    && takes(found.get(), visitor)
+                    && belongs.test(found.get().row().record())) {
+                add(catalog, found.get().row());
+            }
+        }
+        for (CatalogRow row : rows.absent()) {
+            if (state.expiry(row.piece()).isEmpty()) {
+                whole = false;
+                findings.problem(named(row) + " is in the record, and not in this store.");
+            } else if (belongs.test(row.record())) {
+                add(catalog, row);
+            }
+        }
+        write(catalog, batch);
+        findings.say(
+                String.format(
+                                Locale.ROOT,
+                                "The store has %,d backups of %,d files; the catalog got %,d rows.",
+                                pieces,
+                                files,
+                                added)
+                        + (passedOver == 0
+                                ? ""
+                                : " Passed over: "
+                                        + passedOver
+                                        + " of jobs that failed or have not ended."),
+                Map.of("pieces", pieces, "files", files, "added", added, "passedOver", passedOver));
+    }
+
+    /** Whether the store had every backup that the record names, and all chunks of each. */
+    boolean isWhole() {
+        return whole;
+    }
+
+    private Optional<PieceHeader> header(ChunkId id) {
+        try {
+            return Optional.of(PieceHeader.parse(store.read(id)));
+        } catch (IOException e) {
+            findings.problem("The header " + id + " of a backup cannot be read: " + e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    private boolean takes(PieceRows.Found found, Visitor visitor) throws IOException {
+        Optional<Expiry> expiry = state.expiry(found.row().piece());
+        boolean backup = found.kind() != PieceRows.Kind.LEFT_BEHIND;
+        if (backup && expiry.filter(Expiry::isEverywhere).isPresent()) {
+            return true;
+        }
+        if (!backup || !visitor.takes(found)) {
+            passedOver++;
+            return false;
+        }
+        if (!store.isWhole(found.header().root())) {
+            whole = false;
+            findings.problem(
+                    named(found.row())
+                            + " lacks chunks in this store. See, once the node runs: holdfast verify --heal");
+        }
+        pieces++;
+        files += PieceRows.files(found.row().record());
+        return true;
+    }
+
+    private void add(CatalogDatabase catalog, CatalogRow row) throws IOException {
+        batch.add(row);
+        if (batch.size() == BATCH) {
+            write(catalog, batch);
+            batch.clear();
+        }
+    }
+
+    /** A row that the catalog does not take holds up no other. */
+    private void write(CatalogDatabase catalog, List<CatalogRow> rows) throws IOException {
+        try {
+            added +=
+                    catalog.rebuildFrom(
+                            catalog.status().maxEpoch().orElse(state.epoch()), rows.stream());
+        } catch (CatalogException.Corrupt | CatalogException.Refused e) {
+            if (rows.size() == 1) {
+                findings.problem(named(rows.getFirst()) + " got no row: " + e.getMessage());
+                return;
+            }
+            for (CatalogRow row : rows) {
+                write(catalog, List.of(row));
+            }
+        } catch (CatalogException e) {
+            throw new IOException(
+                    "The catalog is rebuilt in part; repeat it. " + e.getMessage(), e);
+        }
+    }
+
+    /** A backup, at the beginning of a sentence. */
+    static String named(CatalogRow row) {
+        return "Backup "
+                + row.piece()
+                + " of client "
+                + row.record().clientName()
+                + " ("
+                + Moment.of(row.record().backupTimeMicros())
+                + ")";
+    }
+}

@@ -1,0 +1,145 @@
+package io.holdfast.node.recovery;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.replication.site.SiteDescription;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Site;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+
+/**
+ * How a lost node comes back, by who else answers. Pure. The first row that applies:
+ *
+ * <pre>
+ * a node leads an active site                        JOIN       as a new member; the record stays the cluster's
+ * a majority of a site has the record                FAIL_OVER  that site takes over first
+ * a node of this site waits with a recovered record  FOLLOW     with the same record, for their majority
+ * anything else                                      ALONE      from a store's copy, in an epoch far above
+ * </pre>
+ *
+ * @param with the node that it is done with; empty for ALONE
+ */
+record RecoveryPlan(Way way, Optional<SiteDescription> with) {
+    /**
+     * How far above all that it knows a node goes on alone, at least. A copy may have missed changes of the active site, each of
+     * which takes one or two numbers; and agents believe no leap beyond {@link Epoch#MAX_LEAP}.
+     */
+    static final int LEAP = 100;
+
+    enum Way {
+        JOIN,
+        FAIL_OVER,
+        FOLLOW,
+        ALONE
+    }
+
+    /**
+     * The plan for a node.
+     *
+     * @param answers of the other nodes
+     * @param lost other nodes of its site whose disks are lost
+     * @throws ApiException when no way is safe now
+     */
+    static RecoveryPlan of(Mbr mbr, String self, List<SiteDescription> answers, Set<String> lost) {
+        Site site = mbr.siteOf(self).orElseThrow();
+        Set<String> silent =
+                mbr.nodes(site).stream()
+                        .map(NodeAddress::id)
+                        .filter(id -> !id.equals(self))
+                        .collect(Collectors.toCollection(TreeSet::new));
+        answers.forEach(answer -> silent.remove(answer.node()));
+        if (!silent.containsAll(lost)) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "--lost names "
+                            + lost
+                            + "; the other nodes of site "
+                            + site.word()
+                            + " that do not answer are "
+                            + silent
+                            + ".",
+                    "Name only those.");
+        }
+        silent.removeAll(lost);
+        RecoveryPlan plan = choose(mbr, site, answers);
+        if (!silent.isEmpty() && (plan.way == Way.JOIN || plan.way == Way.FAIL_OVER)) {
+            throw refused(
+                    self,
+                    String.join(", ", silent)
+                            + " of its site does not answer, and may have counted its lost promise for a new epoch",
+                    "Start it first; or, if it is lost, too, add --lost "
+                            + String.join(" --lost ", silent)
+                            + ".");
+        }
+        if (plan.way == Way.FAIL_OVER
+                && !Set.of("STANDBY", "AWAIT_CONFIRM").contains(plan.with.orElseThrow().state())) {
+            SiteDescription other = plan.with.orElseThrow();
+            throw refused(
+                    self,
+                    "nobody leads, and node " + other.node() + " is " + other.state(),
+                    "Repeat it in a minute. If it stays so, stop that site, and recover from a store.");
+        }
+        if (plan.way == Way.ALONE && site == Site.WITNESS) {
+            throw refused(
+                    self,
+                    "it is the witness, and no site is active",
+                    "Recover a node with a store first.");
+        }
+        return plan;
+    }
+
+    private static RecoveryPlan choose(Mbr mbr, Site site, List<SiteDescription> answers) {
+        Comparator<SiteDescription> newest =
+                Comparator.<SiteDescription, Epoch>comparing(d -> d.epoch().orElseThrow())
+                        .thenComparing(d -> !d.state().equals("STANDBY"));
+        List<SiteDescription> knowing =
+                answers.stream()
+                        .filter(d -> d.site() != Site.WITNESS && d.epoch().isPresent())
+                        .toList();
+        Optional<SiteDescription> leader =
+                knowing.stream().filter(d -> d.leader() && d.state().equals("ACTIVE")).max(newest);
+        if (leader.isPresent()) {
+            return new RecoveryPlan(Way.JOIN, leader);
+        }
+        Optional<SiteDescription> able =
+                knowing.stream()
+                        .filter(d ->
+                                knowing.stream().filter(o -> o.site() == d.site()).count()
+                                        > mbr.nodes(d.site()).size() / 2)
+                        .max(newest);
+        if (able.isPresent()) {
+            return new RecoveryPlan(Way.FAIL_OVER, able);
+        }
+        Optional<SiteDescription> waiting =
+                answers.stream()
+                        .filter(d ->
+                                d.site() == site
+                                        && d.state().equals("STANDBY")
+                                        && d.epoch().isEmpty())
+                        .filter(d ->
+                                d.promise()
+                                        .filter(p -> p.n() > LEAP && p.site() == site)
+                                        .isPresent())
+                        .findFirst();
+        return new RecoveryPlan(waiting.isPresent() ? Way.FOLLOW : Way.ALONE, waiting);
+    }
+
+    /** The promise of a node that goes on alone. Chance keeps two recoveries from copies of one store apart. */
+    static Epoch leap(Epoch highest, Site site, RandomGenerator random) {
+        return new Epoch(highest.n() + LEAP + random.nextInt(LEAP), site);
+    }
+
+    static ApiException refused(String node, String why, String next) {
+        return new ApiException(
+                ApiException.Kind.REFUSED,
+                "Node " + node + " is not recovered: " + why + ".",
+                next);
+    }
+}

@@ -1,0 +1,53 @@
+package io.holdfast.node.stores;
+
+import io.holdfast.catalog.CatalogDatabase;
+import io.holdfast.catalog.CatalogDatabaseConfig;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.site.FaultPoint;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** Where the catalog of a node lives. */
+public final class CatalogHome {
+    private CatalogHome() {}
+
+    /** The folder of its embedded database. */
+    public static Path folder(NodeConfig node) {
+        return node.data().resolve("catalog");
+    }
+
+    /** Opens its database; an embedded one that does not open is told with what to do. */
+    public static CatalogDatabase open(NodeConfig node) throws IOException {
+        CatalogDatabaseConfig database = database(node);
+        try {
+            return CatalogDatabase.open(database, FaultPoint.catalog());
+        } catch (IOException cause) {
+            throw node.catalog().orElseThrow().mariaDb().isPresent()
+                    ? cause
+                    : new IOException(
+                            cause.getMessage()
+                                    + "\nIf it is damaged, make it again from the store: holdfast catalog rebuild --anew --config "
+                                    + node.file(),
+                            cause);
+        }
+    }
+
+    /** Its database, ready to be opened. The node has the role {@code catalog-server}. */
+    public static CatalogDatabaseConfig database(NodeConfig node) throws IOException {
+        Path home = Files.createDirectories(folder(node));
+        // Where SQLite's driver unpacks its native part: the system's folder may forbid programs.
+        System.setProperty("org.sqlite.tmpdir", home.toString());
+        Optional<NodeConfig.MariaDb> mariaDb = node.catalog().orElseThrow().mariaDb();
+        return mariaDb.isEmpty()
+                ? CatalogDatabaseConfig.embedded(home)
+                : CatalogDatabaseConfig.of(
+                        mariaDb.get().url(),
+                        mariaDb.get().user(),
+                        Files.readString(mariaDb.get().passwordFile())
+                                .lines()
+                                .findFirst()
+                                .orElse(""));
+    }
+}

@@ -1,0 +1,126 @@
+package io.holdfast.node.stores;
+
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.node.jobs.AgentWords;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.CatalogRecord;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * Makes catalog rows of the PIECE frames of a store, one after the other. Where the record knows a piece's job, its
+ * word counts; else the frame's. Reads and writes nothing; keeps an id of each piece. For one thread.
+ *
+ * <p>A frame does not say whether its backup lacked a source, and one that did must not displace the last good one.
+ * So it counts as lacking when it is newer than its client's newest good backup and the record has let its job go;
+ * and, when the record never heard of its job, when it has less than half the files or bytes of the good one before.
+ */
+public final class PieceRows {
+    private static final String FILES = "files";
+
+    private final ClusterState state;
+    private final Set<UUID> seen = new HashSet<>();
+    private final Map<UUID, CatalogRecord> newestGood = new HashMap<>();
+
+    /** What a PIECE frame is. */
+    public enum Kind {
+        /** A backup that the record knows, or knew. */
+        RECORDED,
+        /** A backup whose job the record has as running. */
+        RUNNING,
+        /** A backup of whose job the record never heard: it is newer. */
+        UNKNOWN,
+        /** No backup: a part, a second piece of one job, or what a job left that failed. */
+        LEFT_BEHIND
+    }
+
+    /** A frame, what it is, and its row. */
+    public record Found(PieceHeader header, Kind kind, CatalogRow row) {}
+
+    /** By this record. */
+    public PieceRows(ClusterState state) {
+        this.state = state;
+    }
+
+    /** The next frame, in the order of the store. */
+    public Found next(PieceHeader header) {
+        ChunkId id = header.id();
+        Optional<JobRecord> job = state.job(header.job());
+        Kind kind =
+                job.isEmpty()
+                        ? state.isForgotten(header.job()) ? Kind.RECORDED : Kind.UNKNOWN
+                        : kind(job.get(), id);
+        if (header.part() || kind == Kind.LEFT_BEHIND || !seen.add(header.record().piece())) {
+            return new Found(header, Kind.LEFT_BEHIND, new CatalogRow(header.record(), id));
+        }
+        CatalogRecord row = job.flatMap(JobRecord::row).orElseGet(() -> judged(header, kind));
+        if (JobRecord.isWhole(row) && !row.optional().containsKey(JobRecord.PARTIAL)) {
+            newestGood.put(row.client(), row);
+        }
+        return new Found(header, kind, new CatalogRow(row, id));
+    }
+
+    private static Kind kind(JobRecord job, ChunkId id) {
+        if (job.state() == JobState.OPEN) {
+            return Kind.RUNNING;
+        }
+        return job.row().isPresent() && job.pieceHeader().equals(Optional.of(id))
+                ? Kind.RECORDED
+                : Kind.LEFT_BEHIND;
+    }
+
+    /** The rows that the record has of pieces whose frames did not come. */
+    public List<CatalogRow> absent() {
+        Set<UUID> lost = state.lostPieces();
+        return state.jobs().stream()
+                .filter(job ->
+                        job.row().isPresent()
+                                && job.pieceHeader().isPresent()
+                                && !lost.contains(job.id()))
+                .filter(job ->
+                        !job.isExpired()
+                                || state.expiry(job.row().orElseThrow().piece()).isPresent())
+                .map(job ->
+                        new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow()))
+                .filter(row -> !seen.contains(row.piece()))
+                .toList();
+    }
+
+    /** How many files a row tells of; 0 where that is no number: an agent may have written anything. */
+    public static long files(CatalogRecord row) {
+        String said = row.optional().getOrDefault(FILES, "");
+        return said.matches("[0-9]{1,18}") ? AgentWords.count(Long.parseLong(said)) : 0;
+    }
+
+    private CatalogRecord judged(PieceHeader header, Kind kind) {
+        CatalogRecord said = header.record();
+        Map<String, String> fields = new TreeMap<>(said.optional());
+        fields.put("job", header.job().toString());
+        fields.put("root", header.root().toString());
+        fields.put(FILES, Long.toString(files(said)));
+        CatalogRecord before = newestGood.get(said.client());
+        boolean lacks =
+                kind == Kind.RECORDED
+                        ? state.backedMicros(said.client())
+                                .filter(good -> good < said.backupTimeMicros())
+                                .isPresent()
+                        : before != null
+                                && (files(said) * 2 < files(before)
+                                        || said.sizeBytes() < before.sizeBytes() / 2);
+        if (lacks && !fields.containsKey(JobRecord.PARTIAL)) {
+            fields.put(JobRecord.LACKS, fields.getOrDefault(JobPlanner.SOURCES, said.dataPiece()));
+        }
+        return said.with(AgentWords.count(said.sizeBytes()), fields);
+    }
+}

@@ -1,0 +1,267 @@
+package io.holdfast.node.recovery;
+
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.FileAttributes;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.ManifestWriter;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.Sealer;
+import io.holdfast.chunk.Timestamp;
+import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.node.cli.HoldfastCommand;
+import io.holdfast.node.config.MbrBoot;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.OwnStore;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.DomainSecret;
+import io.holdfast.node.init.SeedFile;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.node.stores.RecordCopier;
+import io.holdfast.replication.state.Applied;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.Command;
+import io.holdfast.replication.state.Entry;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.JobTotals;
+import io.holdfast.replication.state.References;
+import io.holdfast.replication.state.Reply;
+import io.holdfast.replication.state.Tail;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Uuid7;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * A cluster of one site that never ran: the folder that {@code init} makes, a record made by commands, and backups that are sealed
+ * into its store as an agent would. As a program it makes what {@code ops/bench/catalog-rebuild} times.
+ */
+public final class StoredCluster implements AutoCloseable {
+    private static final String PASSPHRASE = "correct horse battery staple";
+    private static final int FILES_A_FOLDER = 100;
+    private static final FileAttributes PLAIN =
+            new FileAttributes(0644, 0, 0, "root", "root", new Timestamp(0, 0), 0, new TreeMap<>());
+
+    final Path mbr;
+    final Path passphrase;
+    final Path store;
+    final NodeConfig node;
+    private final SecureRandom random = new SecureRandom();
+    private final UUID session = UUID.randomUUID();
+    private final Mbr first;
+    private final DomainKeyResource key;
+    private final DomainSecret domain;
+    private final FolderChunkStore frames;
+    private ClusterState state = ClusterState.empty();
+    private long index;
+    private long written;
+
+    /** What a command printed, and its exit code. */
+    record Said(int exit, String out, String err) {}
+
+    StoredCluster(Path folder) throws Exception {
+        Path cluster = folder.resolve("cluster");
+        passphrase = Files.writeString(folder.resolve("passphrase"), PASSPHRASE);
+        Said init =
+                holdfast(
+                        "init",
+                        cluster,
+                        "--name",
+                        "acme",
+                        "--local",
+                        "127.61.1.44",
+                        "--storage-port",
+                        7654,
+                        "--passphrase-file",
+                        passphrase);
+        if (init.exit() != 0) {
+            throw new IOException(init.err());
+        }
+        mbr = cluster.resolve("mbr.json");
+        node = NodeConfig.load(cluster.resolve("nodes/l1/node.yml"));
+        store = new OwnStore(node).folder();
+        first = MbrBoot.read(mbr);
+        apply(Command.EpochChange.first(first.epoch(), first.lineage(), "init"));
+        apply(new Command.PutMbr(first));
+        References.inOrder(SeedFile.read(cluster.resolve("resources.json")))
+                .forEach(r -> apply(new Command.PutResource(r, Command.NEW)));
+        key = DomainKeyResource.of(state.resources(Resource.Type.DOMAIN_KEY).getFirst().resource());
+        domain = DomainSecret.open(key, PASSPHRASE.toCharArray());
+        frames = FolderChunkStore.open(store, FolderChunkStore.Options.DEFAULT);
+    }
+
+    /** FOLDER FILES BACKUPS: so many files in all, no two of them equal, in so many backups. */
+    public static void main(String[] args) throws Exception {
+        int backups = Integer.parseInt(args[2]);
+        try (StoredCluster cluster = new StoredCluster(Path.of(args[0]))) {
+            ClientKeys client = cluster.client("bench");
+            for (int i = 0; i < backups; i++) {
+                cluster.end(
+                        cluster.commit(
+                                cluster.open(client), client, Integer.parseInt(args[1]) / backups));
+            }
+            cluster.copier().close();
+        }
+    }
+
+    static Said holdfast(Object... args) {
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
+        int exit =
+                HoldfastCommand.run(
+                        new PrintWriter(out),
+                        new PrintWriter(err),
+                        Stream.of(args).map(String::valueOf).toArray(String[]::new));
+        return new Said(exit, out.toString(), err.toString());
+    }
+
+    void apply(Command command) {
+        Applied applied =
+                state.apply(
+                        new Entry(
+                                UUID.randomUUID(),
+                                first.epoch(),
+                                System.currentTimeMillis() * 1_000,
+                                command),
+                        ++index);
+        if (applied.reply() instanceof Reply.Refused refused) {
+            throw new IllegalStateException(refused.message());
+        }
+        state = applied.state();
+    }
+
+    ClientKeys client(String name) {
+        UUID id = UUID.randomUUID();
+        apply(
+                new Command.PutResource(
+                        new ClientResource(
+                                        name,
+                                        Endpoint.of(name + ".example", 3456),
+                                        Optional.empty(),
+                                        "/data",
+                                        false,
+                                        "ada",
+                                        key.name(),
+                                        ClusterInit.GROUP,
+                                        Optional.empty())
+                                .toResource(id),
+                        Command.NEW));
+        return ClientKeys.create(
+                key.domain(), id, domain.secret(), domain.recoveryKey().publicKey(), random);
+    }
+
+    /** Begins a backup in the record. */
+    JobRecord open(ClientKeys client) {
+        RecordView lookup = RecordView.in(state);
+        UUID id = Uuid7.of(System.currentTimeMillis(), random);
+        apply(
+                new Command.JobOpened(
+                        JobPlanner.backup(
+                                lookup,
+                                lookup.client(client.client()).orElseThrow(),
+                                id,
+                                JobPlanner.pieceFor(id)),
+                        "backup",
+                        client.client(),
+                        "full"));
+        return state.job(id).orElseThrow();
+    }
+
+    /** Puts its piece into the store, with files of eight bytes. */
+    PieceHeader commit(JobRecord job, ClientKeys client, int files) throws IOException {
+        try (Sealer sealer = new Sealer(client)) {
+            ManifestWriter manifest =
+                    new ManifestWriter((plain, children) -> put(sealer.node(plain, children)));
+            List<ManifestEntry> folders = new ArrayList<>();
+            for (int from = 0; from < files; from += FILES_A_FOLDER) {
+                List<ManifestEntry> entries = new ArrayList<>();
+                for (int i = from; i < Math.min(files, from + FILES_A_FOLDER); i++) {
+                    byte[] content = ByteBuffer.allocate(Long.BYTES).putLong(++written).array();
+                    entries.add(
+                            ManifestEntry.file(
+                                    name(i),
+                                    PLAIN,
+                                    content.length,
+                                    0,
+                                    List.of(put(sealer.data(content, 0, content.length)))));
+                }
+                folders.add(
+                        ManifestEntry.directory(name(from), PLAIN, manifest.directory(entries)));
+            }
+            Reference root =
+                    manifest.root(
+                            ManifestEntry.directory(
+                                    new byte[0], PLAIN, manifest.directory(folders)));
+            PieceHeader header =
+                    PieceHeader.seal(
+                            JobPlanner.row(
+                                    RecordView.in(state),
+                                    job,
+                                    (long) files * Long.BYTES,
+                                    Map.of("files", Integer.toString(files))),
+                            job.id(),
+                            false,
+                            first.chunking(),
+                            root,
+                            client);
+            frames.commitPiece(session, header.frame());
+            return header;
+        }
+    }
+
+    private static byte[] name(int number) {
+        return Long.toString(10_000_000_000L + number).getBytes(StandardCharsets.US_ASCII);
+    }
+
+    private Reference put(Sealer.Sealed sealed) throws IOException {
+        frames.append(session, sealed.frame(), 0, sealed.frame().length);
+        return sealed.reference();
+    }
+
+    /** Ends its job in the record. */
+    void end(PieceHeader piece) {
+        apply(
+                new Command.JobEnded(
+                        piece.job(),
+                        JobState.COMPLETE,
+                        Optional.of(piece.record()),
+                        Optional.of(piece.id()),
+                        JobTotals.NONE,
+                        "",
+                        Optional.empty()));
+    }
+
+    Tail tail() {
+        return Tail.of(first.lineage(), 1, index, state, List.of());
+    }
+
+    /** Copies the record when it is closed. */
+    RecordCopier copier() throws IOException {
+        return new RecordCopier(node, this::tail, first::epoch, InstantSource.system());
+    }
+
+    @Override
+    public void close() throws IOException {
+        frames.close();
+    }
+}
