@@ -201,10 +201,14 @@ class CollectionIT {
                 .orElseThrow(() -> new AssertionError(piece + " is not listed"));
     }
 
-    /** Lengths of all files below a folder, a hole counting as what was there. */
+    /** Lengths of all files below a folder, a hole counting as what was there; not the record's copies, which never rest. */
     private static long fileBytes(Path folder) throws IOException {
         try (Stream<Path> files = Files.walk(folder)) {
-            return files.map(Path::toFile).filter(File::isFile).mapToLong(File::length).sum();
+            return files.map(Path::toFile)
+                    .filter(File::isFile)
+                    .filter(file -> !file.getName().startsWith("RECORD"))
+                    .mapToLong(File::length)
+                    .sum();
         } catch (UncheckedIOException e) {
             if (e.getCause() instanceof NoSuchFileException) {
                 return fileBytes(folder); // a temporary file took its name
@@ -239,7 +243,13 @@ class CollectionIT {
         assertThat(plan.stores()).extracting(GcPlanView.Store::site).containsExactly("local", "dr");
         for (GcPlanView.Store store : plan.stores()) {
             assertThat(store.problem()).isEmpty();
-            assertThat(store.bytes())
+            long copies =
+                    store.groups().stream()
+                            .filter(g -> g.reason().startsWith("copies of the cluster's record"))
+                            .mapToLong(GcPlanView.Group::bytes)
+                            .sum();
+            assertThat(copies).isPositive();
+            assertThat(store.bytes() - copies)
                     .as("%s", store.groups())
                     .isEqualTo(quiet.after().get(store.site()))
                     .isGreaterThan(2 * BIG);

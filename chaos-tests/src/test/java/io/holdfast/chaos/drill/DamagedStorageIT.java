@@ -189,7 +189,7 @@ class DamagedStorageIT {
     }
 
     private List<Path> packs(String node) throws IOException {
-        try (Stream<Path> all = Files.walk(cluster.launch.store(node))) {
+        try (Stream<Path> all = Files.walk(cluster.launch.store(node).resolve("packs"))) {
             return all.filter(p -> p.toString().endsWith(".pack")).sorted().toList();
         }
     }

@@ -159,10 +159,7 @@ class RecoverIT {
                     .anyMatch(s -> s.detail().endsWith("1 of 1 rows from the store"));
 
             // Both sites are lost, and the store's record lacks the newest backup.
-            byte[] stale =
-                    cluster.await(
-                            () -> Files.exists(record) ? Files.readAllBytes(record) : new byte[0],
-                            bytes -> bytes.length > 0);
+            byte[] stale = Files.readAllBytes(record.resolveSibling("RECORD.before"));
             TreeChanges.writeRandom(cluster.source.resolve("later"), 400_000, 5);
             TreeDigest second = TreeDigest.of(cluster.source);
             UUID late = cluster.backup();

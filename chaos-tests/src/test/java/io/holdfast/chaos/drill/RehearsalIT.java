@@ -167,7 +167,7 @@ class RehearsalIT {
     private Map<String, Integer> stores() throws IOException {
         Map<String, Integer> all = new TreeMap<>();
         for (String node : List.of("l1", "d1")) {
-            all.putAll(files(cluster.launch.store(node)));
+            all.putAll(files(cluster.launch.store(node).resolve("packs")));
         }
         return all;
     }
@@ -560,7 +560,7 @@ class RehearsalIT {
     }
 
     private List<Path> packs(String node) throws IOException {
-        try (Stream<Path> all = Files.walk(cluster.launch.store(node))) {
+        try (Stream<Path> all = Files.walk(cluster.launch.store(node).resolve("packs"))) {
             return all.filter(p -> p.toString().endsWith(".pack"))
                     .sorted()
                     .collect(Collectors.toList());
