@@ -111,10 +111,21 @@ final class CertificatesCommand extends ApiCommand {
             List<String> chains = new ArrayList<>();
             for (CertificateView certificate : before) {
                 if (certificate.chain() != null) {
-                    chains.add(
-                            Pem.text(
-                                    issuer.renew(
-                                            Pem.certificates(certificate.chain()).get(0), life)));
+                    try {
+                        chains.add(
+                                Pem.text(
+                                        issuer.renewForNode(
+                                                Pem.certificates(certificate.chain()), life)));
+                    } catch (CertificateException e) {
+                        throw new Problem(
+                                ExitCode.REFUSED,
+                                "No node was renewed. One that calls itself "
+                                        + certificate.holder()
+                                        + " asks for more than it has: "
+                                        + e.getMessage()
+                                        + ".",
+                                "It, or the node that answered, is in wrong hands. See: holdfast node revoke --help");
+                    }
                 }
             }
             List<String> renewed =

@@ -248,6 +248,47 @@ public final class CertificateAuthority {
         return issue(identity.role(), identity.id(), old.getPublicKey(), begins, ends, hosts);
     }
 
+    /**
+     * Renews what a node shows as its own. It is not believed: else a stolen one would have anything signed.
+     *
+     * @param shown a certificate, then its issuers'
+     * @throws CertificateException unless this authority, or the node's deputy, has issued it to a node
+     */
+    public List<X509Certificate> renewForNode(List<X509Certificate> shown, Duration validity)
+            throws CertificateException {
+        X509Certificate old = shown.getFirst();
+        String subject =
+                old.getBasicConstraints() >= 0
+                        ? IssuerIdentity.from(old).subject()
+                        : PeerIdentity.from(old).subject();
+        boolean ours = isSigned(old, issuer());
+        if (!ours && shown.size() > 1 && isSigned(shown.get(1), issuer())) {
+            X509Certificate above = shown.get(1);
+            IssuerIdentity deputy = IssuerIdentity.from(above);
+            ours =
+                    deputy.scope() == IssuerIdentity.Scope.NODE
+                            && subject.endsWith("/" + deputy.id())
+                            && old.getNotBefore()
+                                    .toInstant()
+                                    .equals(above.getNotBefore().toInstant())
+                            && isSigned(old, above);
+        }
+        if (!ours || !subject.matches("(node|storage|rehearsal|issuer)/.*")) {
+            throw new CertificateException(
+                    "this cluster has given no node that certificate of " + subject);
+        }
+        return renew(old, validity);
+    }
+
+    private static boolean isSigned(X509Certificate certificate, X509Certificate by) {
+        try {
+            certificate.verify(by.getPublicKey());
+            return true;
+        } catch (GeneralSecurityException e) {
+            return false;
+        }
+    }
+
     /** Reads what {@link #save} wrote. @throws IOException when the files do not fit together */
     public static CertificateAuthority load(Path folder, InstantSource clock, SecureRandom random)
             throws IOException {

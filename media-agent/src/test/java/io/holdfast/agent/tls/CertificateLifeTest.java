@@ -35,6 +35,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -537,6 +538,31 @@ class CertificateLifeTest {
             assertThatThrownBy(() -> judge(forged), "%s", forged)
                     .isInstanceOf(CertificateException.class)
                     .hasMessageContaining("may certify");
+        }
+    }
+
+    @Test
+    void aNodeGetsNothingRenewedThatItWasNotGiven() throws Exception {
+        Instant begin = Instant.now().minusSeconds(60);
+        CertificateAuthority d1 = members.createDeputy(IssuerIdentity.Scope.NODE, "d1", begin, DAY);
+        for (List<X509Certificate> own :
+                List.of(
+                        agents.chain(),
+                        members.enrol("node", "l1", DAY, List.of()).chain(),
+                        d1.enrol("storage", "d1", begin, DAY, List.of()).chain(),
+                        d1.createAgentIssuer("d1", begin, DAY).chain())) {
+            assertThat(members.renewForNode(own, DAY)).hasSize(2);
+        }
+        for (Credentials forged :
+                List.of(
+                        agents.enrol("operator", "thief", DAY, List.of()),
+                        agents.enrol("node", "l1", DAY, List.of()),
+                        members.enrol("operator", "ada", DAY, List.of()),
+                        d1.enrol("operator", "d1", begin, DAY, List.of()),
+                        d1.enrol("node", "l1", begin, DAY, List.of()),
+                        d1.enrol("node", "d1", begin.plusSeconds(9), DAY, List.of()))) {
+            assertThatThrownBy(() -> members.renewForNode(forged.chain(), DAY), "%s", forged)
+                    .isInstanceOf(CertificateException.class);
         }
     }
 }
