@@ -42,7 +42,7 @@ record JoinLine(String invitation, String where, String line, String token, Stri
                         .map(door ->
                                 "curl -fsSgkm9 --noproxy '*' -o \"$f\" '" + url(token, door) + "'")
                         .collect(Collectors.joining(" || "))
-                + "; } && echo \""
+                + " || ! echo 'Line used or expired (410), or port closed.'; } && echo \""
                 + Token.digest(script)
                 + "  $f\" | sha256sum -c >&2 && echo '"
                 + token.print()

@@ -6,9 +6,7 @@ import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.pki.Credentials;
 import io.holdfast.agent.pki.Pem;
 import io.holdfast.chunk.ClientKeys;
-import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.standard.ClientResource;
-import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
@@ -108,32 +106,7 @@ public final class ClientEnrolment {
             return all.stream().map(Agent::folder).toList();
         }
 
-        /**
-         * Second step: makes the keys that the client's backups are sealed with, for all of its agents. What
-         * it had backed up before stays readable.
-         *
-         * @param resource the client's, as it is recorded or is going to be
-         * @param key the domain's
-         * @param passphrase opens it; not kept, not wiped
-         * @throws WrongPassphrase when it does not
-         */
-        public void seal(Resource resource, DomainKeyResource key, char[] passphrase)
-                throws IOException, WrongPassphrase {
-            seal(
-                    ClientSecrets.open(
-                            resource,
-                            key.domain(),
-                            DomainSecret.open(key, passphrase),
-                            true,
-                            random));
-        }
-
-        /** The same for a client that is new: without the passphrase, there is nothing older to open. */
-        public void seal(DomainShare share) throws IOException {
-            seal(share.newClient(client, random));
-        }
-
-        /** The same with keys that are made. */
+        /** Second step: gives all of its agents the keys that the client's backups are sealed with. */
         public void seal(ClientKeys made) throws IOException {
             keys = made;
             for (Agent agent : all) {

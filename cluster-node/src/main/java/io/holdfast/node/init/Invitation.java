@@ -4,6 +4,7 @@ import io.holdfast.agent.join.Token;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.Revocations;
+import io.holdfast.node.api.ResourceView;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
@@ -120,6 +121,14 @@ public record Invitation(
                         by));
         return new Resource(
                 id, "", "", name, Resource.Type.INVITATION, info, Optional.empty(), Map.of());
+    }
+
+    /** Any resource as it is listed. A parcel leaves by the door alone: else an old token and any operator's account would open it. */
+    public static ResourceView shown(Resource resource, long version) {
+        ResourceView view = ResourceView.of(resource, version);
+        return resource.type() == Resource.Type.INVITATION
+                ? view.without(PARCEL).without(SCRIPT)
+                : view;
     }
 
     /** One of {@link #more}; empty text when it is not there. */

@@ -60,19 +60,11 @@ final class ResourceService {
                                     Comparator.comparing(
                                                     (VersionedResource r) -> r.resource().type())
                                             .thenComparing(r -> r.resource().name()))
-                            .map(ResourceService::listed)
+                            .map(r -> Invitation.shown(r.resource(), r.version()))
                             .toList();
         } catch (FormatException e) {
             throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
         }
-    }
-
-    /** A parcel leaves by the door alone: else an old token and any operator's account would open it. */
-    private static ResourceView listed(VersionedResource stored) {
-        ResourceView view = ResourceView.of(stored.resource(), stored.version());
-        return stored.resource().type() == Resource.Type.INVITATION
-                ? view.without(Invitation.PARCEL).without(Invitation.SCRIPT)
-                : view;
     }
 
     List<ClientView> clients() {

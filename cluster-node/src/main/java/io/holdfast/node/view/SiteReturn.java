@@ -5,6 +5,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.init.Invitation;
 import io.holdfast.replication.ship.ShipStatus;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
@@ -142,11 +143,11 @@ public final class SiteReturn {
                 detail(item, ours.map(VersionedResource::resource), state),
                 view(item.base(), -1),
                 view(item.theirs(), -1),
-                ours.map(o -> ResourceView.of(o.resource(), o.version())).orElse(null));
+                ours.map(o -> Invitation.shown(o.resource(), o.version())).orElse(null));
     }
 
     private static @Nullable ResourceView view(Optional<Resource> resource, long version) {
-        return resource.map(r -> ResourceView.of(r, version)).orElse(null);
+        return resource.map(r -> Invitation.shown(r, version)).orElse(null);
     }
 
     private static String detail(

@@ -158,6 +158,8 @@ class InvitationsTest {
         assertThatThrownBy(() -> guess.open(invitation.field(Invitation.PARCEL)))
                 .isInstanceOf(FormatException.class);
         assertThat(alarms).isEmpty();
+        assertThat(Invitation.shown(invitation.toResource(token.invitation()), 1).info())
+                .doesNotContainKey(Invitation.PARCEL);
     }
 
     @Test
