@@ -32,6 +32,7 @@ import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.OperatorResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.RevocationResource;
@@ -504,6 +505,13 @@ public final class Certificates implements AutoCloseable {
                 clock.instant().plus(soon).isAfter(until),
                 null,
                 renewable ? Pem.text(chain) : null);
+    }
+
+    /** What stands for the certificates of a node that does not answer. */
+    static CertificateView unanswered(NodeAddress node) {
+        String identity = PeerIdentity.NODE + "/" + node.id();
+        return new CertificateView(
+                identity, identity, node.id(), null, false, "the node did not answer", null);
     }
 
     private static Moment moment(Instant at) {

@@ -637,7 +637,7 @@ public final class NodeService implements NodeApi {
         for (NodeAddress node : lookup().mbr().others(self)) {
             try {
                 if (!reachable.contains(node)) {
-                    all.add(silent(node));
+                    all.add(Certificates.unanswered(node));
                     continue;
                 }
                 api(node).certificates().stream()
@@ -647,16 +647,10 @@ public final class NodeService implements NodeApi {
                                         || c.identity().startsWith(PeerIdentity.AGENT + "/"))
                         .forEach(all::add);
             } catch (ApiException e) {
-                all.add(silent(node));
+                all.add(Certificates.unanswered(node));
             }
         }
         return all;
-    }
-
-    private static CertificateView silent(NodeAddress node) {
-        String identity = PeerIdentity.NODE + "/" + node.id();
-        return new CertificateView(
-                identity, identity, node.id(), null, false, "the node did not answer", null);
     }
 
     private NodeApi api(NodeAddress node) {
