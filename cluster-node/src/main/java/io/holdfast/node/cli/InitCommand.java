@@ -148,6 +148,12 @@ final class InitCommand implements Callable<Integer> {
         if (profile.isEmpty()) {
             profile = !example && dr.isEmpty() ? Mbr.ONE_SITE : "p2-small";
         }
+        if (!example && dr.isEmpty() && !profile.equals(Mbr.ONE_SITE)) {
+            throw new Problem(
+                    ExitCode.USAGE,
+                    "--local names hosts, and --dr does not: site DR has none.",
+                    "Name its hosts; or leave --profile out, to begin with one site.");
+        }
         requireHosts("--local", local, "--storage-port");
         requireHosts("--dr", dr, "--dr-storage-port");
         requireHosts("--witness", witness == null ? List.of() : List.of(witness), "");

@@ -178,10 +178,9 @@ public final class SiteRoster {
                     ApiException.Kind.REFUSED,
                     "Refused to change the sites: every node has to take part, and "
                             + silent(behind),
-                    "Start or upgrade them; see: holdfast node list"
-                            + (next.leaving().equals(Optional.of(Site.DR))
-                                    ? ". If site dr is lost for good, or never started, first: holdfast site abandon dr"
-                                    : ""));
+                    next.leaving().equals(Optional.of(Site.DR))
+                            ? "Start or upgrade them. If site dr is lost for good, or never started, first: holdfast site abandon dr"
+                            : "Start or upgrade them; see: holdfast node list");
         }
         log.submit(new Command.PutMbr(next));
         log.submit(new Command.AuditNote(operator, what, "revision " + next.revision()));

@@ -135,7 +135,7 @@ class OfflineCommandTest {
                 "--local takes a host without a port, and 10.1.1.1:6543 has one."
             },
             {
-                "init " + dir + " --name a --local 10.1.1.1",
+                "init " + dir + " --name a --local 10.1.1.1 --profile p2-small",
                 "--local names hosts, and --dr does not: site DR has none."
             },
             {
