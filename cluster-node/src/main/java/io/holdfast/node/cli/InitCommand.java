@@ -201,7 +201,12 @@ final class InitCommand implements Callable<Integer> {
             for (NodeAddress node : mbr.nodes(site)) {
                 Path config = folder.resolve("nodes").resolve(node.id()).resolve("node.yml");
                 table.row(
-                        node.id(), site.word(), node.host(), "holdfast server --config " + config);
+                        node.id(),
+                        site.word(),
+                        node.host(),
+                        JoinCommand.hasUnits(folder)
+                                ? "systemctl enable --now holdfast-server@" + node.id()
+                                : "holdfast server --config " + config);
             }
         }
         text.append(table);

@@ -103,6 +103,12 @@ final class JoinCommand implements Callable<Integer> {
         }
     }
 
+    /** Whether the nodes of a cluster's folder are started by systemd. */
+    static boolean hasUnits(Path folder) {
+        return folder.toAbsolutePath().normalize().equals(SERVERS)
+                && Files.isDirectory(Path.of("/run/systemd/system"));
+    }
+
     private static String next(Path folder, NodeConfig node) {
         if (Files.notExists(node.roleFile())) {
             return "It has lost what it had promised. Before it starts: holdfast readmit --config "
@@ -110,7 +116,7 @@ final class JoinCommand implements Callable<Integer> {
         }
         boolean again = Files.exists(node.data().resolve("raft"));
         return (again ? "Start it again: " : "Start it: ")
-                + (folder.equals(SERVERS) && Files.isDirectory(Path.of("/run/systemd/system"))
+                + (hasUnits(folder)
                         ? (again ? "systemctl restart" : "systemctl enable --now")
                                 + " holdfast-server@"
                                 + node.node()

@@ -70,7 +70,7 @@ public final class ClusterFiles {
         }
     }
 
-    /** Whether something lies in a folder. */
+    /** Whether something lies in a folder, beside the empty {@code lost+found} of a new disk. */
     public static boolean isOccupied(Path folder) throws IOException {
         if (!Files.exists(folder)) {
             return false;
@@ -79,7 +79,12 @@ public final class ClusterFiles {
             return true;
         }
         try (Stream<Path> entries = Files.list(folder)) {
-            return entries.findAny().isPresent();
+            for (Path entry : entries.limit(2).toList()) {
+                if (!entry.endsWith("lost+found") || isOccupied(entry)) {
+                    return true;
+                }
+            }
+            return false;
         }
     }
 
