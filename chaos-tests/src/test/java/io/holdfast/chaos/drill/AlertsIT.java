@@ -1,11 +1,16 @@
 package io.holdfast.chaos.drill;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.standard.Json;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,10 +20,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import com.sun.net.httpserver.HttpServer;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 
 /** A webhook hears of a failed backup, of the loss of the active site, of the failover and of the good end: of each once. */
 class AlertsIT {

@@ -11,9 +11,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
-
 import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 
 /**
  * One message, and its forms. Pure. Each form is bounded, and says what it leaves out; none is read as markup.

@@ -1,5 +1,8 @@
 package io.holdfast.node.alerts;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import java.io.IOException;
@@ -15,8 +18,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /** The files of {@code ops/monitoring}. That a running node has the metrics which they name, {@code AlertsIT} sees. */
 class MonitoringTest {

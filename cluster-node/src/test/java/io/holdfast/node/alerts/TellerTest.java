@@ -1,12 +1,17 @@
 package io.holdfast.node.alerts;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.recordfile.Kind;
 import io.holdfast.node.view.Needs;
 import io.holdfast.replication.state.AlertBook;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
@@ -26,10 +31,6 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.holdfast.node.recordfile.Kind;
-import io.holdfast.replication.state.Command;
-import io.holdfast.replication.state.JobState;
 
 /** Who is told what and when, with the real record and a clock that is turned by hand. */
 class TellerTest {

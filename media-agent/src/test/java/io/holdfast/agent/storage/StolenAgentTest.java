@@ -1,19 +1,16 @@
 package io.holdfast.agent.storage;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import com.google.protobuf.ByteString;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
-import io.holdfast.agent.tls.GrpcServerHost;
-import java.net.InetSocketAddress;
-import java.util.Collections;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
-
-import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.TestKeys;
@@ -25,6 +22,7 @@ import io.holdfast.agent.proto.v1.ReadRequest;
 import io.holdfast.agent.proto.v1.StorageGrpc;
 import io.holdfast.agent.proto.v1.Ticket;
 import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.agent.tls.GrpcServerHost;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.RemoteException;
@@ -38,11 +36,13 @@ import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;

@@ -1,6 +1,5 @@
 package io.holdfast.agent.tls;
 
-import io.holdfast.agent.proto.v1.JobOrder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,6 +12,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.proto.v1.DescribeReply;
 import io.holdfast.agent.proto.v1.DescribeRequest;
+import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
 import io.holdfast.agent.proto.v1.Method;
 import io.holdfast.agent.proto.v1.RequestContext;
