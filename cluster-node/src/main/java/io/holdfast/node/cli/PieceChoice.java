@@ -2,7 +2,6 @@ package io.holdfast.node.cli;
 
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
-import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
@@ -29,7 +28,6 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
             "An id as pieces shows it, its beginning, or CLIENT:/PATH for the newest backup of"
                     + " that.";
 
-    private static final int MOST = 20_000;
     private static final Set<String> GONE = Set.of("EXPIRED", "LOST");
 
     PieceChoice(PieceView piece, String path) {
@@ -90,9 +88,7 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
     private static PieceView beginningWith(ClusterClient cluster, String text) {
         List<PieceView> found =
                 text.matches("[0-9a-f][0-9a-f-]{3,}")
-                        ? cluster
-                                .read(api -> api.pieces(new Requests.PieceFilter(null, MOST)))
-                                .stream()
+                        ? PiecePages.all(cluster)
                                 .filter(p -> p.piece().toString().startsWith(text))
                                 .toList()
                         : List.of();
@@ -170,10 +166,9 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
 
     /** The backups of a client that may have a path, newest first. */
     static List<PieceChoice> having(ClusterClient cluster, UUID client, String path) {
-        return cluster
-                .readNewest(
-                        true, api -> api.pieces(new Requests.PieceFilter(client.toString(), MOST)))
-                .stream()
+        return PiecePages.of(
+                        client.toString(),
+                        filter -> cluster.readNewest(true, api -> api.pieces(filter)))
                 .filter(p -> !GONE.contains(p.state()))
                 .filter(p ->
                         p.sources().stream()

@@ -5,6 +5,7 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.standard.ClientResource;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -29,9 +30,12 @@ final class PiecesCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, Output output) {
         try {
+            Function<Requests.PieceFilter, List<PieceView>> ask =
+                    filter -> cluster.readNewest(false, api -> api.pieces(filter));
             show(
-                    cluster.readNewest(
-                            false, api -> api.pieces(new Requests.PieceFilter(client, limit))),
+                    limit > Requests.PieceFilter.MOST
+                            ? PiecePages.of(client, ask).limit(limit).toList()
+                            : ask.apply(new Requests.PieceFilter(client, limit)),
                     output);
             return ExitCode.DONE;
         } catch (ApiException e) {

@@ -12,7 +12,7 @@ import picocli.CommandLine;
 
 /** An id as a person types it: all of it, or a beginning of at least four characters that no other one has. */
 record ShortId(String text) {
-    /** So many of the newest pieces or jobs are searched for a beginning. */
+    /** So many of the newest jobs are searched for a beginning. */
     private static final int MOST = 20_000;
 
     private static final String PATTERN = "00000000-0000-0000-0000-000000000000";
@@ -33,11 +33,7 @@ record ShortId(String text) {
         return among(
                 "data piece",
                 "holdfast pieces",
-                () ->
-                        cluster
-                                .read(api -> api.pieces(new Requests.PieceFilter(null, MOST)))
-                                .stream()
-                                .map(PieceView::piece));
+                () -> PiecePages.all(cluster).map(PieceView::piece));
     }
 
     UUID job(ClusterClient cluster) {

@@ -32,9 +32,10 @@ class PiecesController {
             HttpRequest<?> request,
             @QueryValue @Nullable String client,
             @QueryValue(defaultValue = "100") int limit,
-            @QueryValue(defaultValue = "false") boolean partial) {
+            @QueryValue(defaultValue = "false") boolean partial,
+            @QueryValue @Nullable Long until) {
         return Calls.as(
-                request, () -> api.pieces(new Requests.PieceFilter(client, limit, partial)));
+                request, () -> api.pieces(new Requests.PieceFilter(client, limit, partial, until)));
     }
 
     /** One data piece. */

@@ -36,9 +36,6 @@ import java.util.function.Supplier;
 final class PieceService {
     private static final Duration LIST_DEADLINE = Duration.ofMinutes(2);
 
-    /** In one answer: two years of hourly backups of a client. */
-    private static final int MOST_PIECES = 20_000;
-
     private final Supplier<RecordView> record;
     private final Peers peers;
     private final Protector protector;
@@ -57,9 +54,14 @@ final class PieceService {
         RecordView lookup = record.get();
         Optional<UUID> client =
                 Optional.ofNullable(filter.client()).map(lookup::client).map(Client::id);
-        CatalogFilter wanted =
+        CatalogFilter whose =
                 client.map(id -> CatalogFilter.all().ofClient(id)).orElseGet(CatalogFilter::all);
-        int limit = Math.clamp(filter.limit(), 1, MOST_PIECES);
+        Long until = filter.until();
+        CatalogFilter wanted =
+                until == null || until == Long.MAX_VALUE
+                        ? whose
+                        : whose.between(Long.MIN_VALUE, until + 1);
+        int limit = Math.clamp(filter.limit(), 1, Requests.PieceFilter.MOST);
         Catalogs<CatalogPiece> asked =
                 Catalogs.ask(
                         Peers.at(lookup, lookup.catalogAddresses(), status.siteToRead(lookup)),

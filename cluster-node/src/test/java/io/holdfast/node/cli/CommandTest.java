@@ -1,5 +1,7 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.record.TestCluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -149,6 +151,26 @@ class CommandTest {
                 node.resources.add(ResourceView.of(resource, 1));
             }
         }
+    }
+
+    /** Three are of each moment, so that an answer ends in the midst of one. */
+    @Test
+    void aBackupIsFoundBehindMoreThanOneAnswerHolds() throws IOException {
+        LOCAL.resources.add(
+                ResourceView.of(
+                        TestCluster.client("crit", "10.0.0.1:3456", "")
+                                .toResource(FakeNodeApi.CLIENT),
+                        1));
+        LOCAL.newerPieces =
+                IntStream.range(0, Requests.PieceFilter.MOST + 5)
+                        .mapToObj(i -> FakeNodeApi.laterPiece(new UUID(7, i), 10_000 - i / 3))
+                        .toList();
+        String then =
+                FakeNodeApi.laterPiece(FakeNodeApi.PIECE, 9).backupTime().iso().substring(0, 10);
+        assertThat(asked("restore", "crit:/home", "--at", then, "--target", "/t").err())
+                .contains("piece " + FakeNodeApi.PIECE);
+        assertThat(asked("versions", "crit:/home/a", "--limit", "0").out())
+                .contains(Text.count(20_006) + " older backups");
     }
 
     @Test

@@ -52,6 +52,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -401,6 +402,15 @@ public final class FakeNodeApi implements NodeApi {
 
     /** A backup of /home with these free fields. */
     public static PieceView pieceWith(UUID id, Map<String, String> optional) {
+        return pieceAt(id, NOON, optional);
+    }
+
+    /** A piece of so many days after the one that is always there. */
+    public static PieceView laterPiece(UUID id, int days) {
+        return pieceAt(id, Moment.of(NOON.micros() + TimeUnit.DAYS.toMicros(days)), Map.of());
+    }
+
+    private static PieceView pieceAt(UUID id, Moment at, Map<String, String> optional) {
         return new PieceView(
                 id,
                 CLIENT,
@@ -409,7 +419,7 @@ public final class FakeNodeApi implements NodeApi {
                 "files/full",
                 "ada",
                 LOCATION,
-                NOON,
+                at,
                 null,
                 true,
                 123456,
@@ -434,7 +444,11 @@ public final class FakeNodeApi implements NodeApi {
         }
         return answer(
                 "pieces " + filter,
-                Stream.concat(newerPieces.stream(), Stream.of(onePiece())).toList());
+                Stream.concat(newerPieces.stream(), Stream.of(onePiece()))
+                        .filter(p ->
+                                filter.until() == null || p.backupTime().micros() <= filter.until())
+                        .limit(Math.min(filter.limit(), Requests.PieceFilter.MOST))
+                        .toList());
     }
 
     @Override

@@ -6,7 +6,7 @@ import java.util.UUID;
 /** Data pieces and what is in them: a part of {@link NodeApi}. */
 public interface PieceApi {
     /** Data pieces, newest first. */
-    @Route("GET /pieces?client&limit&partial")
+    @Route("GET /pieces?client&limit&partial&until")
     List<PieceView> pieces(Requests.PieceFilter filter);
 
     /** One data piece. */

@@ -93,8 +93,18 @@ public final class Requests {
      * @param client name or id; absent: all
      * @param limit newest so many
      * @param partial whether the catalogs that answer are enough; otherwise a silent one is an error
+     * @param until only those that were backed up then or before, epoch microseconds; absent: all
      */
-    public record PieceFilter(@Nullable String client, int limit, boolean partial) {
+    public record PieceFilter(
+            @Nullable String client, int limit, boolean partial, @Nullable Long until) {
+        /** In one answer, whatever the limit; who wants more asks again, until the oldest that he has. */
+        public static final int MOST = 20_000;
+
+        /** From the newest on. */
+        public PieceFilter(@Nullable String client, int limit, boolean partial) {
+            this(client, limit, partial, null);
+        }
+
         /** From every catalog. */
         public PieceFilter(@Nullable String client, int limit) {
             this(client, limit, false);
