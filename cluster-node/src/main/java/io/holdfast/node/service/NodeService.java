@@ -332,7 +332,7 @@ public final class NodeService implements NodeApi {
     @Override
     public PreflightView failoverPreflight() {
         site.tempo().stir();
-        return site.preflight();
+        return site.preflight().alsoSeen(status.deadHere());
     }
 
     @Override

@@ -48,6 +48,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -285,6 +286,33 @@ public final class Status {
             throw new IllegalStateException("asking stores and catalogs failed", e);
         }
         return answers;
+    }
+
+    /** A line for each storage and catalog that this site would dial if it were active, and that does not answer. */
+    List<String> deadHere() {
+        RecordView lookup = RecordView.in(log.state());
+        Map<String, BooleanSupplier> answers = new TreeMap<>();
+        for (Endpoint at :
+                Peers.at(
+                        lookup,
+                        lookup.devices().stream().map(DeviceResource::storage).toList(),
+                        site)) {
+            answers.put("storage " + at, () -> store(site, at).reachable());
+        }
+        for (Endpoint at : Peers.at(lookup, lookup.catalogAddresses(), site)) {
+            answers.put("catalog " + at, () -> catalog("", site, at).reachable());
+        }
+        List<Callable<String>> questions = new ArrayList<>();
+        answers.forEach((who, asked) -> questions.add(() -> asked.getAsBoolean() ? who : ""));
+        List<String> alive = ask(questions);
+        return answers.keySet().stream()
+                .filter(who -> !alive.contains(who))
+                .map(who ->
+                        who
+                                + " of site "
+                                + site.word()
+                                + " DOES NOT ANSWER: no backup or restore that needs it would work. Start it, or correct its address; see: holdfast replication list")
+                .toList();
     }
 
     private List<StatusView.Store> stores(RecordView lookup) {

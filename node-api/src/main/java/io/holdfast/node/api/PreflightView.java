@@ -1,6 +1,7 @@
 package io.holdfast.node.api;
 
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param verdict whether it may be done
  * @param refusals why not, each with what to do; with {@code NEEDS_FORCE}, what {@code --force}
  *     overrides
- * @param seen what was seen of the active site, one finding a line
+ * @param seen what was seen of the active site, and each storage and catalog of this one that does not answer; one finding a line
  * @param replication state of the replication as last known
  * @param replicationSince since when it stands so
  * @param lastContact when the active site was last heard
@@ -56,5 +57,25 @@ public record PreflightView(
         NEEDS_FORCE,
         /** No, not even by force. */
         REFUSED
+    }
+
+    /** The same, with more findings. */
+    public PreflightView alsoSeen(List<String> more) {
+        return new PreflightView(
+                node,
+                site,
+                role,
+                epoch,
+                nextEpoch,
+                verdict,
+                refusals,
+                Stream.concat(seen.stream(), more.stream()).toList(),
+                replication,
+                replicationSince,
+                lastContact,
+                lossLedger,
+                goOn,
+                suspended,
+                unmapped);
     }
 }
