@@ -144,7 +144,7 @@ final class Situation {
                                                         record.timeMicros() / 1_000_000),
                                                 AlertResource.word(change.kind()),
                                                 change.operator(),
-                                                change.reason()),
+                                                change.reason().replaceFirst(": $", "")),
                                 lost ? "holdfast loss-ledger" : "holdfast status"));
             }
             before = site;
