@@ -64,6 +64,7 @@ final class Jobs {
      */
     static JobView await(ClusterClient cluster, JobView started, Output output) {
         JobView job = started;
+        boolean toldOfWait = false;
         long heard = System.nanoTime();
         try (Output.Progress progress = output.progress();
                 Farewell _ =
@@ -78,6 +79,14 @@ final class Jobs {
                                         + started.id()
                                         + " --cancel")) {
             while (job.state() == JobView.State.OPEN || goesOn(job, heard)) {
+                if (!toldOfWait && job.progress().phase().startsWith(JobView.Progress.WAITS)) {
+                    toldOfWait = true;
+                    progress.note(
+                            "The job "
+                                    + job.progress().phase()
+                                    + ". See: holdfast jobs "
+                                    + job.id());
+                }
                 progress.show(progressLine(job));
                 try {
                     Thread.sleep(POLL_MILLIS);

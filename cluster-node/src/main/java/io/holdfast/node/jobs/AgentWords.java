@@ -7,6 +7,7 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.node.api.JobView;
 import io.holdfast.standard.ClientResource;
 import org.jspecify.annotations.Nullable;
 
@@ -68,7 +69,10 @@ public final class AgentWords {
                 .setBytesRead(count(progress.getBytesRead()))
                 .setBytesNew(count(progress.getBytesNew()))
                 .setBytesStored(count(progress.getBytesStored()))
-                .setPhase(brief(progress.getPhase()))
+                .setPhase(
+                        progress.getPhase().startsWith(JobView.Progress.WAITS)
+                                ? "" // only a node says so
+                                : brief(progress.getPhase()))
                 .build();
     }
 

@@ -26,6 +26,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.TimeSpan;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -42,6 +43,9 @@ import org.slf4j.LoggerFactory;
  * then lets the agent forget the job. Blocks, and tries again while this node leads. Thread-safe.
  */
 final class JobEnds {
+    /** A catalog that is started again is back before, and a long backup is not lost for that. */
+    static final Duration CATALOG_LOST_AFTER = Duration.ofMinutes(10);
+
     private static final Logger LOG = LoggerFactory.getLogger(JobEnds.class);
     private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
 
@@ -49,8 +53,15 @@ final class JobEnds {
     private final Peers peers;
     private final JobJournal journal;
     private final Alarms alarms;
+    private final Duration catalogLostAfter;
 
-    JobEnds(ClusterLog log, Peers peers, JobJournal journal, Alarms alarms) {
+    JobEnds(
+            ClusterLog log,
+            Peers peers,
+            JobJournal journal,
+            Alarms alarms,
+            Duration catalogLostAfter) {
+        this.catalogLostAfter = catalogLostAfter;
         this.log = log;
         this.peers = peers;
         this.journal = journal;
@@ -106,8 +117,13 @@ final class JobEnds {
             CatalogRow row;
             try {
                 row = catalogue(job, outcome, piece, shrunk);
-            } catch (RemoteException.Refused e) {
-                refuse(job, "The catalog refused the piece: " + e.getMessage());
+            } catch (RemoteException e) {
+                refuse(
+                        job,
+                        (e instanceof RemoteException.Refused
+                                        ? "The catalog refused the piece: "
+                                        : "")
+                                + e.getMessage());
                 acknowledge(job);
                 return;
             }
@@ -277,10 +293,11 @@ final class JobEnds {
                         + AgentWords.line(record.clientName()));
     }
 
-    /** Writes the row, in one transaction with its outbox entry; tries again while we lead. */
+    /** Writes the row, in one transaction with its outbox entry; tries again for a while, and says so. */
     private CatalogRow catalogue(
             JobRecord job, Outcome outcome, StoredPiece piece, List<Shrinkage> shrunk)
-            throws InterruptedException, RemoteException.Refused {
+            throws InterruptedException, RemoteException {
+        long began = System.nanoTime();
         while (true) {
             RecordView lookup = RecordView.in(log.state());
             Map<String, String> more = new TreeMap<>();
@@ -306,7 +323,18 @@ final class JobEnds {
                 }
                 throw new InterruptedException("overtaken"); // the next leader goes on with it
             } catch (RemoteException e) {
-                LOG.warn("Row of job {} is not in the catalog yet: {}", job.id(), e.getMessage());
+                journal.waits(job.id(), "catalog " + record.originCatalog(), e);
+                if (System.nanoTime() - began > catalogLostAfter.toNanos()) {
+                    throw new RemoteException.Unknown(
+                            "Catalog "
+                                    + record.originCatalog()
+                                    + " did not answer for "
+                                    + TimeSpan.of(catalogLostAfter)
+                                    + ", so the backup is not known to be listed: "
+                                    + e.getMessage()
+                                    + ". Start the catalog, then back up again; see: holdfast status",
+                            e);
+                }
                 Thread.sleep(RETRY_PAUSE);
             }
         }

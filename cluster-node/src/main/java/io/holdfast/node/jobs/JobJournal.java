@@ -134,6 +134,20 @@ public final class JobJournal {
         add(job, new JobView.LogLine(line.getLevel().name(), line.getPath(), line.getMessage()));
     }
 
+    /** The job cannot end without somebody who does not answer: its phase says so, and, once, its log. */
+    synchronized void waits(UUID job, String whom, Exception why) {
+        Heard heard = heard(job);
+        String phase = JobView.Progress.WAITS + whom;
+        if (!heard.progress.getPhase().equals(phase)) {
+            heard.progress = heard.progress.toBuilder().setPhase(phase).build();
+            LOG.warn("Job {} {}: {}", job, phase, why.getMessage());
+            add(
+                    job,
+                    new JobView.LogLine(
+                            "WARNING", "", "The job " + phase + ": " + why.getMessage()));
+        }
+    }
+
     void error(UUID job, String message) {
         add(job, new JobView.LogLine("ERROR", "", message));
     }

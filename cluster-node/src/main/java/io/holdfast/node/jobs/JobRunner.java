@@ -4,6 +4,7 @@ import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.proto.v1.CancelRequest;
+import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.agent.proto.v1.JobEvent;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
@@ -42,7 +43,8 @@ import org.slf4j.LoggerFactory;
  * forget it. An order is rebuilt from what stands in Raft, so a new leader attaches to jobs that are
  * under way. One virtual thread for each job; at most {@value #MAX_RUNNING} are ordered at a time,
  * and {@value #PART} of one client. A job whose agent does not stop when asked, or says nothing any more, is
- * ended here without it ({@link Patience}): no agent holds up the cluster.
+ * ended here without it ({@link Patience}): no agent holds up the cluster. A job takes its slot only when its agent
+ * answers: dead ones cost the others nothing, or ten seconds for each {@value #MAX_CALLED} whose machines are silent, too.
  */
 public final class JobRunner implements AutoCloseable {
     /** Jobs that are ordered at the same time; the others wait. */
@@ -50,6 +52,11 @@ public final class JobRunner implements AutoCloseable {
 
     /** Of these, of one client. */
     static final int PART = 4;
+
+    /** Jobs whose agents are being called, or have answered and wait for a slot: each takes a connection. */
+    private static final int MAX_CALLED = 512;
+
+    private static final Duration CALL = Duration.ofSeconds(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(JobRunner.class);
     private static final Duration AGENT_LOST_AFTER = Duration.ofSeconds(60);
@@ -65,7 +72,8 @@ public final class JobRunner implements AutoCloseable {
     /** Left to the next leader. */
     private final Set<UUID> stuck = ConcurrentHashMap.newKeySet();
 
-    private final Semaphore slots = new Semaphore(MAX_RUNNING);
+    private final Semaphore slots = new Semaphore(MAX_RUNNING, true);
+    private final Semaphore lobby = new Semaphore(MAX_CALLED, true);
 
     /** Each client's part of the slots: one whose agent never ends a job takes no more. */
     private final Map<UUID, Semaphore> parts = new ConcurrentHashMap<>();
@@ -79,6 +87,11 @@ public final class JobRunner implements AutoCloseable {
 
         /** Taken by whoever ends the job: the agent's outcome, or this node without it. */
         final AtomicBoolean ends = new AtomicBoolean();
+
+        // These three are of its own thread.
+        boolean hasSlot;
+        boolean hasBegun;
+        long silentSince;
 
         volatile @Nullable Thread thread;
         volatile Context.@Nullable CancellableContext call;
@@ -100,11 +113,20 @@ public final class JobRunner implements AutoCloseable {
 
     /** @param alarms told of agents that report what is not so */
     public JobRunner(ClusterLog log, Peers peers, JobJournal journal, Alarms alarms) {
+        this(log, peers, journal, alarms, JobEnds.CATALOG_LOST_AFTER);
+    }
+
+    JobRunner(
+            ClusterLog log,
+            Peers peers,
+            JobJournal journal,
+            Alarms alarms,
+            Duration catalogLostAfter) {
         this.log = log;
         this.peers = peers;
         this.journal = journal;
         this.alarms = alarms;
-        this.ends = new JobEnds(log, peers, journal, alarms);
+        this.ends = new JobEnds(log, peers, journal, alarms, catalogLostAfter);
     }
 
     /** This node leads the active site from now on: takes over every open job. */
@@ -166,8 +188,10 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    /** Ends the jobs whose agents have used up their time. Called again and again. */
+    /** Ends the jobs whose agents have used up their time, or are revoked. Called again and again. */
     void endOverdue() {
+        peers.cutRevoked(); // their jobs dial again, and refuse who answers
+
         for (Map.Entry<UUID, Follower> entry : running.entrySet()) {
             Follower follower = entry.getValue();
             Optional<Patience.Verdict> verdict = follower.patience.verdict(System.nanoTime());
@@ -224,13 +248,9 @@ public final class JobRunner implements AutoCloseable {
                             .orElseGet(() -> new Semaphore(1));
             part.acquire();
             try {
-                slots.acquire();
-                try {
-                    run(id, follower);
-                } finally {
-                    slots.release();
-                }
+                run(id, follower);
             } finally {
+                leaveSlot(follower);
                 part.release();
             }
         } catch (InterruptedException e) {
@@ -270,7 +290,7 @@ public final class JobRunner implements AutoCloseable {
     }
 
     private void run(UUID id, Follower follower) throws InterruptedException {
-        long silentSince = System.nanoTime();
+        follower.silentSince = System.nanoTime();
         while (working) {
             if (!commands.getAsBoolean()) {
                 Thread.sleep(RETRY_PAUSE);
@@ -281,6 +301,10 @@ public final class JobRunner implements AutoCloseable {
                 return;
             }
             try {
+                if (!follower.hasSlot) {
+                    takeSlot(record.get(), follower);
+                    continue; // it may have ended meanwhile
+                }
                 Outcome outcome = order(record.get(), follower);
                 if (follower.ends.compareAndSet(false, true)) {
                     ends.end(record.get(), believed(record.get(), outcome, follower));
@@ -298,16 +322,17 @@ public final class JobRunner implements AutoCloseable {
                 return;
             } catch (Overtaken e) {
                 // Which epoch it is, only nodes say, and they are asked all the time.
-                if (System.nanoTime() - silentSince > AGENT_LOST_AFTER.toNanos()) {
+                if (System.nanoTime() - follower.silentSince > AGENT_LOST_AFTER.toNanos()) {
                     refuseOvertaken(record.get(), e);
                     return;
                 }
                 Thread.sleep(RETRY_PAUSE);
             } catch (Followed e) {
-                silentSince = System.nanoTime();
+                follower.hasBegun = true;
+                follower.silentSince = System.nanoTime();
                 Thread.sleep(RETRY_PAUSE);
             } catch (RemoteException e) {
-                long silent = System.nanoTime() - silentSince;
+                long silent = System.nanoTime() - follower.silentSince;
                 if (silent > AGENT_LOST_AFTER.toNanos()) {
                     ends.refuse(
                             record.get(),
@@ -318,8 +343,57 @@ public final class JobRunner implements AutoCloseable {
                                     + ". Start the agent, then run the job again");
                     return;
                 }
-                Thread.sleep(RETRY_PAUSE);
+                if (follower.hasBegun) {
+                    Thread.sleep(RETRY_PAUSE); // it may be at work, so it keeps its slot
+                } else {
+                    leaveSlot(follower);
+                    Thread.sleep(RETRY_PAUSE.plusNanos(silent / 10));
+                }
             }
+        }
+    }
+
+    /** Waits for a slot, if the agent is there. The time in a queue is not its silence. */
+    private void takeSlot(JobRecord job, Follower follower)
+            throws RemoteException, InterruptedException {
+        queue(lobby, follower);
+        try {
+            requireAnswer(job);
+            queue(slots, follower);
+            follower.hasSlot = true;
+        } finally {
+            lobby.release();
+        }
+    }
+
+    private static void queue(Semaphore places, Follower follower) throws InterruptedException {
+        long from = System.nanoTime();
+        places.acquire();
+        follower.silentSince += System.nanoTime() - from;
+    }
+
+    /** A refusal is an answer: the order will meet it, too. */
+    private void requireAnswer(JobRecord job) throws RemoteException {
+        Endpoint agent = JobPlanner.agentOf(RecordView.in(log.state()), job);
+        try {
+            var _ =
+                    peers.agent(agent, job.client(), CALL)
+                            .describe(
+                                    DescribeRequest.newBuilder()
+                                            .setContext(peers.context())
+                                            .build());
+        } catch (StatusRuntimeException e) {
+            RemoteException remote = AgentWords.refusal(e);
+            if (!(remote instanceof RemoteException.Refused)) {
+                throw remote;
+            }
+        }
+    }
+
+    private void leaveSlot(Follower follower) {
+        if (follower.hasSlot) {
+            follower.hasSlot = false;
+            slots.release();
         }
     }
 

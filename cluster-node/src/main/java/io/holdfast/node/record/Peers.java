@@ -105,6 +105,11 @@ public final class Peers implements AutoCloseable {
                 .withDeadlineAfter(deadline.toMillis(), TimeUnit.MILLISECONDS);
     }
 
+    /** Hangs up on the agents that were revoked since they were dialled. */
+    public void cutRevoked() {
+        channels.cutRevoked();
+    }
+
     public StorageClient storage(Endpoint endpoint) {
         return new StorageClient(
                 channel(endpoint, PeerIdentity.STORAGE),

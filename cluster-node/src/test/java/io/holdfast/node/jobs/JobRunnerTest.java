@@ -1,5 +1,7 @@
 package io.holdfast.node.jobs;
 
+import io.holdfast.agent.tls.Revocation;
+import io.holdfast.agent.tls.RevocationList;
 import static io.holdfast.node.site.FakeSite.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -96,6 +98,8 @@ class JobRunnerTest {
     private final TlsMaterial node = PKI.of(PeerIdentity.NODE, "l1");
     private EpochGuard guard;
     private JobRunner leader;
+    private JobJournal journal;
+    private Duration catalogLostAfter = JobEnds.CATALOG_LOST_AFTER;
 
     /** Empty events that an agent tells before each outcome. */
     private int chatter;
@@ -205,8 +209,8 @@ class JobRunnerTest {
                 new ClusterLog(raft, TestCluster.LOCAL_LINEAGE, guard::max, higher::add, alarms);
         Peers peers =
                 own(new Peers(node, guard::max, TestCluster::mbr, alarms, InstantSource.system()));
-        JobRunner runner =
-                own(new JobRunner(log, peers, new JobJournal(temp.resolve("logs")), alarms));
+        journal = new JobJournal(temp.resolve("logs"));
+        JobRunner runner = own(new JobRunner(log, peers, journal, alarms, catalogLostAfter));
         eventually("the record is here", () -> log.leads() && log.state().isSeeded());
         runner.start();
         leader = runner;
@@ -627,5 +631,81 @@ class JobRunnerTest {
                 .content()
                 .contains(RecordShare.CUT, story);
         assertThat(RecordShare.isUsedUp(log.state(), TestCluster.NONCRIT)).isFalse();
+    }
+
+    /** It says nothing, so no message of it would show that it is revoked. */
+    @Test
+    void aRevokedAgentIsCutAndItsJobEnds() throws Exception {
+        RevocationList revoked = RevocationList.open(temp.resolve("revocations"), node);
+        node.obey(revoked);
+        CountDownLatch begun = new CountDownLatch(1);
+        CountDownLatch cut = new CountDownLatch(1);
+        ClusterLog log =
+                backup(
+                        crit(),
+                        _ -> {
+                            io.grpc.Context.current()
+                                    .addListener(_ -> cut.countDown(), Runnable::run);
+                            begun.countDown();
+                            cut.await();
+                            return completed(TestCluster.chunkId(7));
+                        });
+        begun.await();
+        revoked.learn(
+                List.of(
+                        Revocation.sign(
+                                        PKI.of(PeerIdentity.OPERATOR, "ada"),
+                                        List.of("agent/" + TestCluster.CRIT),
+                                        InstantSource.system())
+                                .text()));
+        leader.endOverdue();
+        eventually("the agent is cut", () -> cut.getCount() == 0);
+        assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
+        assertThat(job(log).message()).contains("revoked");
+    }
+
+    @Test
+    void deadAgentsHoldUpNoLivingOne() throws Exception {
+        int dead = 300;
+        ClusterLog log =
+                follow(
+                        cluster -> {
+                            for (int i = 1; i <= dead; i++) {
+                                UUID id = new UUID(0xdead, i);
+                                cluster.put(
+                                        TestCluster.client(
+                                                        "dead" + i,
+                                                        "127.10.11.99:" + (20_000 + i),
+                                                        "")
+                                                .toResource(id));
+                                var _ = cluster.backup(id, i);
+                            }
+                            var _ = cluster.backup(TestCluster.CRIT, dead + 1);
+                        },
+                        crit(),
+                        order -> completed(store(crit(), order)));
+        eventually(
+                "the living one is backed up",
+                () -> log.state().backedMicros(TestCluster.CRIT).isPresent());
+        assertThat(log.state().openJobs()).as("the dead ones, still waited for").hasSize(dead);
+    }
+
+    @Test
+    void aDeadCatalogIsNamedAndNotWaitedForWithoutEnd() throws Exception {
+        catalogPort = 1;
+        catalogLostAfter = Duration.ofSeconds(1);
+        ClusterLog log = backup(crit(), order -> completed(store(crit(), order)));
+        eventually(
+                "it says why it waits",
+                () ->
+                        journal.view(job(log).id())
+                                .progress()
+                                .getPhase()
+                                .equals("waits for catalog main"));
+        assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
+        assertThat(job(log).message()).contains("Catalog main did not answer");
+        assertThat(journal.view(job(log).id()).lines())
+                .filteredOn(l -> l.level().equals("WARNING"))
+                .hasSize(1);
     }
 }

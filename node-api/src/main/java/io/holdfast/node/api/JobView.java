@@ -133,6 +133,9 @@ public record JobView(
             double dedupRatio,
             double seconds,
             @Nullable Long firstByteMillis) {
+        /** Begins the phase of a job that somebody holds up who does not answer. */
+        public static final String WAITS = "waits for ";
+
         /** Nothing yet. */
         public static final Progress NONE = new Progress("", 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, null);
     }
