@@ -11,6 +11,8 @@
   <logger name="io.holdfast" level="${holdfast.log:-WARN}"/>
   <!-- A peer that is refused in the handshake is the peer's problem, told to it. -->
   <logger name="io.netty" level="ERROR"/>
+  <!-- MariaDB remarks on the name of each primary key. -->
+  <logger name="org.flywaydb.core.internal.proprietaryStubs" level="ERROR"/>
   <logger name="io.micronaut.http.server.netty" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="STDERR"/>
