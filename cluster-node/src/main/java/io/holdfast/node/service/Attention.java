@@ -136,7 +136,7 @@ public final class Attention {
         }
         Site active = controller.epoch().site();
         boolean beside = role == SiteRole.STANDBY || role == SiteRole.WITNESS;
-        if (beside && active != site) {
+        if (beside && active != site && state.isSeeded()) {
             watch.silentSince(active)
                     .ifPresent(since ->
                             facts.add(

@@ -47,6 +47,7 @@ public final class PeerWatch implements SitePorts.Sightings {
     private final ChannelCache channels;
     private final Alarms alarms;
     private final InstantSource clock;
+    private final long startMicros;
     private final ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor();
     private final Map<String, Seen> seen = new ConcurrentHashMap<>();
 
@@ -82,6 +83,7 @@ public final class PeerWatch implements SitePorts.Sightings {
         this.channels = channels;
         this.alarms = alarms;
         this.clock = clock;
+        this.startMicros = nowMicros();
     }
 
     /** A client to a node, for calls that do something. */
@@ -197,12 +199,15 @@ public final class PeerWatch implements SitePorts.Sightings {
                 .max(Long::compare);
     }
 
-    /** Since when no node of a site answers; empty while one does, or when none ever did. */
+    /** Since when no node of a site answers; empty while one does. Of a site that was silent
+     * before this node started, that start is all that is known. */
     public Optional<Long> silentSince(Site where) {
         List<Seen> nodes = of(where);
         return nodes.stream().anyMatch(Seen::reachable)
                 ? Optional.empty()
-                : nodes.stream().map(Seen::atMicros).filter(at -> at > 0).max(Long::compare);
+                : nodes.stream()
+                        .map(s -> s.atMicros() > 0 ? s.atMicros() : startMicros)
+                        .max(Long::compare);
     }
 
     public void close() {
