@@ -44,7 +44,7 @@ final class Failovers {
                                 .append(": ")
                                 .append(i.refusal())
                                 .append('\n'));
-        text.append(show(view.lossLedger()));
+        text.append(losses(view.lossLedger()));
         return text.toString();
     }
 
@@ -57,7 +57,7 @@ final class Failovers {
         rewritten(text, view.rewritten());
         text.append("  goes on: ").append(names(view.goOn())).append('\n');
         suspended(text, view.suspended());
-        text.append(show(view.lossLedger()));
+        text.append(losses(view.lossLedger()));
         return text.toString();
     }
 
@@ -76,9 +76,12 @@ final class Failovers {
     }
 
     static String show(LossLedgerView view) {
-        if (view.entries().isEmpty() && view.unknownSince() == null) {
-            return "Loss ledger: empty\n";
-        }
+        boolean noFailover = view.epoch() == null && view.unknownSince() == null;
+        return noFailover && view.entries().isEmpty() ? "Loss ledger: empty\n" : losses(view);
+    }
+
+    /** Of a site that is lost: never called empty, for it may have done what nobody here has heard of. */
+    private static String losses(LossLedgerView view) {
         StringBuilder text = new StringBuilder("Loss ledger");
         if (view.epoch() != null) {
             text.append(" of epoch ").append(view.epoch());
@@ -88,8 +91,10 @@ final class Failovers {
         text.append(
                 view.complete()
                         ? ", complete: the other site has returned\n"
-                        : ", and whatever came after the last contact at "
-                                + Text.time(view.unknownSince())
+                        : ", and whatever came after the last contact"
+                                + (view.unknownSince() == null
+                                        ? ", whose time is not known"
+                                        : " at " + Text.time(view.unknownSince()))
                                 + "\n");
         Text.Table table =
                 new Text.Table(
