@@ -4,12 +4,22 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.api.StorageView;
+import io.holdfast.node.config.ConfigException;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.OwnStore;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** The storages, and the loss of one whose site lives. */
 @Command(
@@ -21,6 +31,7 @@ import picocli.CommandLine.Parameters;
         },
         subcommands = {
             StorageCommand.Listing.class,
+            StorageCommand.GiveUp.class,
             StorageCommand.Failover.class,
             StorageCommand.Failback.class
         },
@@ -36,6 +47,55 @@ final class StorageCommand {
         int run(ClusterClient cluster, Output output) {
             List<StorageView> storages = cluster.write(api -> api.storages());
             output.result(storages, show(storages));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** What {@code server --new-store} does, for a node whose command line is its supervisor's. */
+    @Command(
+            name = "give-up",
+            description =
+                    "Let a node start without its chunk store, which is lost for good: it begins a new one,"
+                            + " or takes the one that is there. Run it on the node's machine; it asks nobody, and deletes no backup.",
+            footer = {
+                "",
+                "Example: holdfast storage give-up 0192f3c4-5e6f-7a8b-9c0d-1e2f3a4b5c6d \\",
+                "             --config /srv/holdfast/nodes/l1/node.yml"
+            })
+    static final class GiveUp implements Callable<Integer> {
+        @Parameters(
+                index = "0",
+                paramLabel = "ID",
+                description = "Of the store, as the node names it when it does not start.")
+        private UUID store = new UUID(0, 0);
+
+        @Option(
+                names = "--config",
+                required = true,
+                paramLabel = "FILE",
+                description = "The node's node.yml.")
+        private Path file = Path.of("");
+
+        @Option(names = "--json", description = "Print one JSON value on stdout.")
+        private boolean json;
+
+        @Spec private CommandSpec spec = CommandSpec.create();
+
+        @Override
+        public Integer call() throws IOException, ConfigException {
+            NodeConfig config = NodeConfig.load(file);
+            OwnStore own = new OwnStore(config);
+            own.giveUp(store);
+            // After a wrong id it still misses its store, and this names the right one.
+            own.requirePresent();
+            new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
+                    .result(
+                            Map.of("node", config.node(), "store", store),
+                            "Node "
+                                    + config.node()
+                                    + " does not wait for store "
+                                    + store
+                                    + ". Start it.\n");
             return ExitCode.DONE;
         }
     }

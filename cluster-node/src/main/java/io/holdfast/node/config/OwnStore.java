@@ -49,7 +49,8 @@ public final class OwnStore {
                     """
                     Chunk store %s of node %s is not at %s: %s is there.
                     Mount its disk, and start the node again. Only if it is lost for good, go on without it: \
-                    holdfast server --config %s --new-store %s\
+                    holdfast server --config %s --new-store %s
+                    Or, before systemd starts it: holdfast storage give-up %s --config %s\
                     """
                             .formatted(
                                     own.get(),
@@ -57,7 +58,9 @@ public final class OwnStore {
                                     folder,
                                     found.map(other -> "store " + other).orElse("no store"),
                                     config.file(),
-                                    own.get()));
+                                    own.get(),
+                                    own.get(),
+                                    config.file()));
         }
     }
 

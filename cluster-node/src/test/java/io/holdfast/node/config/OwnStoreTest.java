@@ -69,6 +69,28 @@ class OwnStoreTest {
     }
 
     @Test
+    void theCommandGivesUpOnlyTheStoreThatIsNamedAndGone() throws Exception {
+        UUID store = open();
+        assertThat(giveUpByCommand(store)).isEqualTo(2);
+        unmount();
+        assertThat(giveUpByCommand(UUID.randomUUID())).isEqualTo(2);
+        assertThat(giveUpByCommand(store)).isZero();
+        assertThat(open()).isNotEqualTo(store);
+    }
+
+    private int giveUpByCommand(UUID store) {
+        PrintWriter said = new PrintWriter(new StringWriter());
+        return HoldfastCommand.run(
+                said,
+                said,
+                "storage",
+                "give-up",
+                store.toString(),
+                "--config",
+                config.file().toString());
+    }
+
+    @Test
     void noStoreBeginsWhereTheDiskIsNotMounted() throws Exception {
         UUID store = open();
         assertThat(open()).isEqualTo(store);
