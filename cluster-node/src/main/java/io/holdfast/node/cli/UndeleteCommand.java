@@ -3,6 +3,7 @@ package io.holdfast.node.cli;
 import io.holdfast.node.api.EndingView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import picocli.CommandLine.Command;
@@ -31,6 +32,9 @@ final class UndeleteCommand extends ApiCommand {
             description = "Of data pieces and holds, as listed.")
     private List<ShortId> typed = List.of();
 
+    @Option(names = "--all", description = "Take back everything that is listed, as after a theft.")
+    private boolean all;
+
     @Option(
             names = "--reason",
             paramLabel = "TEXT",
@@ -40,8 +44,15 @@ final class UndeleteCommand extends ApiCommand {
 
     @Override
     int run(ClusterClient cluster, Output output) {
+        if (all && !typed.isEmpty()) {
+            throw new Problem(
+                    ExitCode.USAGE, "Both --all and ids are given.", "Leave one of them out.");
+        }
         if (typed.isEmpty()) {
             List<EndingView> endings = cluster.read(api -> api.endings());
+            if (all && !endings.isEmpty()) {
+                return takeBack(cluster, output, endings.stream().map(EndingView::id).toList());
+            }
             output.result(
                     endings,
                     endings.isEmpty() ? "Nothing is about to end." : show(endings, "ENDS"));
@@ -57,11 +68,28 @@ final class UndeleteCommand extends ApiCommand {
                                                 cluster.read(api -> api.endings()).stream()
                                                         .map(EndingView::id)))
                         .toList();
-        Saved<List<EndingView>> saved =
-                cluster.write(api ->
-                        api.takeBack(
-                                new Requests.TakeBack(ids, cluster.context().operator(), reason)));
-        output.saved(saved, "They stay:\n" + show(saved.result(), "WOULD HAVE ENDED"));
+        return takeBack(cluster, output, ids);
+    }
+
+    /** As many at once as a request takes; when one fails, those before it stay taken back. */
+    private int takeBack(ClusterClient cluster, Output output, List<UUID> ids) {
+        List<EndingView> stay = new ArrayList<>();
+        List<UUID> left = ids;
+        Saved<List<EndingView>> saved;
+        do {
+            List<UUID> some = left.subList(0, Math.min(left.size(), Requests.MAX_EXPIRING));
+            saved =
+                    cluster.write(api ->
+                            api.takeBack(
+                                    new Requests.TakeBack(
+                                            some, cluster.context().operator(), reason)));
+            stay.addAll(saved.result());
+            left = left.subList(some.size(), left.size());
+            if (!left.isEmpty()) {
+                output.note(stay.size() + " of " + ids.size() + " are taken back.");
+            }
+        } while (!left.isEmpty());
+        output.saved(saved.with(stay), "They stay:\n" + show(stay, "WOULD HAVE ENDED"));
         return ExitCode.DONE;
     }
 

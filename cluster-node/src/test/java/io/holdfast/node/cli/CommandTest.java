@@ -964,6 +964,8 @@ class CommandTest {
         assertThat(r.out()).contains("They stay", piece);
         assertThat(LOCAL.asked)
                 .contains("take back [" + piece + "] operator needed as operator operator");
+        assertThat(asked("undelete", "--all").out()).contains("They stay", piece);
+        assertThat(asked("undelete", "--all", piece).code()).isEqualTo(ExitCode.USAGE);
         assertThat(asked("undelete", "x").code()).isEqualTo(ExitCode.USAGE);
     }
 
