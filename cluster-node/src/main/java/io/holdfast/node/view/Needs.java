@@ -565,7 +565,7 @@ public final class Needs {
                                 + " chunks, and memory for "
                                 + f.free()
                                 + " more; then clients are refused. Give its server more (-Xmx in"
-                                + " ops/jvm/server.options), and start it again. See who sent them",
+                                + " HOLDFAST_JAVA_OPTS), and start it again. See who sent them",
                         "holdfast jobs"));
     }
 

@@ -344,7 +344,7 @@ final class TreeReader implements PieceWriter.Source {
                                     + found.size()
                                     + " files and folders in it are left out: this agent has no"
                                     + " memory for more in one folder. Give it more: -Xmx in"
-                                    + " ops/jvm/agent.options");
+                                    + " HOLDFAST_JAVA_OPTS");
                     break;
                 }
                 entryBytes.addAndGet(bytes);
