@@ -286,7 +286,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- google-java-format runs inside Maven's own JVM, which must be 25: .ci/run sees to it, and the README says so. -->
+      <!-- google-java-format runs inside Maven's own JVM, which must be 25: .ci/run sees to it, and docs/source.md says so. -->
       <id>format</id>
       <activation><jdk>[25,)</jdk></activation>
       <build>

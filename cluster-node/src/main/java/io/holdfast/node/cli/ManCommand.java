@@ -37,6 +37,11 @@ final class ManCommand implements Callable<Integer> {
     @Option(names = "--dir", paramLabel = "DIR", description = "Write all pages into this folder.")
     private @Nullable Path dir;
 
+    @Option(
+            names = "--markdown",
+            description = "As Markdown: a page has the help of a command and of those below it.")
+    private boolean markdown;
+
     @Option(names = "--json", description = "Print one JSON value: the page, or the files written.")
     private boolean json;
 
@@ -46,13 +51,15 @@ final class ManCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Output output = new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
         Map<String, CommandLine> all = new LinkedHashMap<>();
-        collect("holdfast", HoldfastCommand.line(), all);
+        CommandLine root = HoldfastCommand.line();
+        collect("holdfast", root, all);
         Path into = dir;
         if (into != null) {
             Files.createDirectories(into);
             List<String> written = new ArrayList<>();
-            for (Map.Entry<String, CommandLine> command : all.entrySet()) {
-                Path file = into.resolve(command.getKey() + ".1");
+            Map<String, CommandLine> pages = markdown ? root.getSubcommands() : all;
+            for (Map.Entry<String, CommandLine> command : pages.entrySet()) {
+                Path file = into.resolve(command.getKey() + (markdown ? ".md" : ".1"));
                 Files.writeString(file, page(command.getKey(), command.getValue()));
                 written.add(file.toString());
             }
@@ -78,7 +85,20 @@ final class ManCommand implements Callable<Integer> {
         command.getSubcommands().forEach((sub, line) -> collect(name + "-" + sub, line, into));
     }
 
-    private static String page(String name, CommandLine command) {
+    private String page(String name, CommandLine command) {
+        return markdown ? markdown("#", command) : roff(name, command);
+    }
+
+    private static String markdown(String heading, CommandLine command) {
+        command.getCommandSpec().usageMessage().autoWidth(false).width(100);
+        StringBuilder page = new StringBuilder(heading);
+        page.append(' ').append(command.getCommandSpec().qualifiedName()).append("\n\n```text\n");
+        page.append(command.getUsageMessage(CommandLine.Help.Ansi.OFF)).append("```\n\n");
+        command.getSubcommands().values().forEach(sub -> page.append(markdown(heading + "#", sub)));
+        return page.toString();
+    }
+
+    private static String roff(String name, CommandLine command) {
         CommandSpec spec = command.getCommandSpec();
         String words = name.replace('-', ' ');
         String[] description = spec.usageMessage().description();

@@ -66,7 +66,7 @@ final class SignatureCheck {
                     "it is not what operator " + signer.id() + " has signed",
                     "Somebody between operator and node "
                             + tls.identity().id()
-                            + " has changed it, or signs wrongly; see the API in README.md.");
+                            + " has changed it, or signs wrongly; see docs/api.md.");
         }
         requireRecent(request, signer);
         synchronized (contents) {

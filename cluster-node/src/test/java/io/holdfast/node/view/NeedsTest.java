@@ -258,8 +258,8 @@ class NeedsTest {
     }
 
     @Test
-    void theReadmeShowsWhatStatusPrints() throws IOException {
-        List<String> readme = Files.readAllLines(Path.of("../README.md"));
+    void theDocsShowWhatStatusPrints() throws IOException {
+        List<String> page = Files.readAllLines(Path.of("../docs/monitoring.md"));
         List<Need> needs =
                 needs(
                         new Fact.Disk(
@@ -272,8 +272,7 @@ class NeedsTest {
                         new Fact.Clocks(
                                 Map.of("l1", 0L, "d1", Duration.ofDays(40).toMillis() * 1000)),
                         backup("2026-03-03T02:30:01Z", Optional.empty(), Optional.empty()));
-        assertThat(readme)
-                .containsSequence(needs.stream().map(need -> "! " + need.line()).toList());
+        assertThat(page).containsSequence(needs.stream().map(need -> "! " + need.line()).toList());
     }
 
     // ---------------------------------------------------------------- sites and stores
