@@ -1,0 +1,268 @@
+package io.holdfast.chaos.drill;
+
+import static io.holdfast.chaos.drill.SmallCluster.CLIENT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.chaos.cluster.Commands.Said;
+import io.holdfast.chaos.compare.TreeComparer;
+import io.holdfast.chaos.compare.TreeDigest;
+import io.holdfast.chaos.fault.DiskFull;
+import io.holdfast.chaos.fault.Required;
+import io.holdfast.chaos.workload.TreeChanges;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/**
+ * One cluster has every mishap of docs/runbooks, and is mended by the commands of the page alone. After each, its
+ * very first backup is restored and compared. Each test can run alone; of several that fail, look at the first.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class RunbooksIT {
+    private final Map<String, String> values = new HashMap<>();
+    private SmallCluster cluster;
+    private Machines machines;
+    private Path home;
+    private UUID first;
+    private TreeDigest firstTree;
+
+    @BeforeAll
+    void beforeTheBadDay() throws Exception {
+        cluster = new SmallCluster(41);
+        machines = new Machines(cluster);
+        home = cluster.folder.resolve("cluster");
+        values.put("db1", CLIENT);
+        values.put("/srv/holdfast", home.toString());
+        values.put("/srv/data", cluster.source.toString());
+        values.put("cluster.yaml", cluster.folder.resolve("cluster.yaml").toString());
+        values.put("/mnt/usb", cluster.folder.toString());
+        values.put("bob", "operator");
+        values.put("20G", "120M");
+        // Made before the lock, so a thief can expire it.
+        firstTree = TreeDigest.of(cluster.source);
+        first = protectedBackup();
+        page("README.md").follow();
+    }
+
+    @AfterEach
+    void theFirstBackupIsWhole() throws Exception {
+        cluster.restoresTo(first, firstTree, UUID.randomUUID().toString());
+    }
+
+    @AfterAll
+    void end() throws IOException {
+        cluster.close();
+    }
+
+    /** One disk has all of the node: store, log and catalog. A backup fills it, and another program takes the rest. */
+    @Test
+    @Order(1)
+    void fullDisk() throws Exception {
+        Path data = home.resolve("nodes/l1/data");
+        Path dump = cluster.source.resolve("core.dump");
+        try (DiskFull disk =
+                Required.orSkip(() -> DiskFull.mount(cluster.folder.resolve("disk"), 300L << 20))) {
+            whileStopped(
+                    "cp -a --sparse=never %1$s/. %2$s && rm -r %1$s && ln -s %2$s %1$s"
+                            .formatted(data, disk.folder()));
+            disk.fill(40L << 20);
+            TreeChanges.writeRandom(dump, 150L << 20, 1);
+            assertThat(cluster.says(1, "backup", CLIENT)).contains("FAILED");
+            assertThat(machines.type("l1", "cat /dev/zero > " + disk.folder() + "/log").out())
+                    .contains("No space left");
+            assertThat(cluster.holdfast.say("backup", CLIENT).exit()).isNotZero();
+
+            page("full-disk.md").follow();
+
+            Files.delete(dump);
+            whileStopped(
+                    "rm %1$s %2$s/{log,ballast} && cp -a %2$s %1$s".formatted(data, disk.folder()));
+        }
+    }
+
+    @Test
+    @Order(2)
+    void lostStorage() throws Exception {
+        SmallCluster.deleteTree(cluster.launch.store("l1"));
+        work("after-the-disk");
+
+        page("lost-storage.md").follow();
+
+        assertThat(cluster.holdfast.storages().getFirst().servedAt()).isEqualTo("local");
+        assertStoresAreLevel();
+    }
+
+    /** A client and its stand-in have the same folder here, so it is emptied where the other machine's is meant. */
+    @Test
+    @Order(3)
+    void lostSite() throws Exception {
+        Path www = Files.createDirectory(cluster.folder.resolve("www"));
+        Files.writeString(www.resolve("index.html"), "of a client without a stand-in");
+        TreeDigest site = TreeDigest.of(www);
+        values.put("/var/www", www.toString());
+        values.put("web1.dr.example", cluster.dr(23));
+        cluster.holdfast.addClient("web1", www, "--address", cluster.local(23) + ":3456");
+        cluster.launch.agent("web1-local");
+        cluster.await(() -> cluster.holdfast.say("backup", "web1"), said -> said.exit() == 0);
+        TreeDigest known = work("known-at-dr");
+        protectedBackup();
+        cluster.processes.kill(List.of("d1"));
+        TreeDigest late = work("never-seen-by-dr");
+        UUID unseen = cluster.backup();
+        cluster.says(0, "schedule", "add", "unseen", "--cron", "0 3 * * *");
+        cluster.processes.kill(List.of("l1", "agent-crit-local", "agent-web1-local"));
+        SmallCluster.deleteTree(www);
+        SmallCluster.deleteTree(cluster.source);
+        cluster.launch.server("d1");
+
+        Runbook page = page("lost-site.md");
+        page.followUpTo("When local is back");
+        assertSame(known, cluster.source);
+        assertSame(site, www);
+        TreeDigest atDr = work("made-at-dr");
+        cluster.launch.agent("crit-local");
+        page.followUpTo("Bring the clients home");
+        SmallCluster.deleteTree(cluster.source);
+        page.follow();
+
+        assertSame(atDr, cluster.source);
+        cluster.restoresTo(unseen, late, "unseen");
+        cluster.says(0, "schedule", "show", "unseen");
+    }
+
+    /** First DR's, then local's: in the end no byte is on a disk that it was backed up to. */
+    @Test
+    @Order(4)
+    void lostNode() throws Exception {
+        burn("d1");
+        page("lost-node.md").follow();
+        assertStoresAreLevel();
+
+        burn("l1");
+        cluster.await(cluster.holdfast::failover, _ -> true);
+        Map<String, String> atLocal = new HashMap<>(values);
+        atLocal.put("d1", "l1");
+        new Runbook("lost-node.md", atLocal, machines).follow();
+        assertStoresAreLevel();
+        cluster.holdfast.switchover("local");
+    }
+
+    @Test
+    @Order(5)
+    void lostLaptop() throws Exception {
+        String settings = cluster.says(0, "export");
+        Files.writeString(cluster.folder.resolve("cluster.yaml"), settings);
+        Files.move(cluster.folder.resolve("laptop"), cluster.folder.resolve("thief"));
+        for (String harm :
+                List.of(
+                        "expire " + first,
+                        "retention set keep-35-days P15D",
+                        "client set crit --exclude '*.db'",
+                        "client add his --address " + cluster.local(66) + " --source /etc",
+                        "operator revoke operator")) {
+            Said said = as("thief", harm);
+            assertThat(said.exit()).as("%s", said).isZero();
+        }
+        cluster.await(() -> cluster.holdfast.say("pieces"), said -> said.exit() != 0);
+
+        page("lost-laptop.md").follow();
+
+        assertThat(as("thief", "pieces").exit()).isNotZero();
+        assertThat(as("laptop", "export").out()).isEqualTo(settings);
+        assertThat(cluster.says(0, "undelete")).contains("Nothing is about to end");
+        assertThat(cluster.says(0, "invitation", "list")).doesNotContain("open");
+    }
+
+    @Test
+    @Order(6)
+    void ransomware() throws Exception {
+        TreeDigest clean = work("the-day-before");
+        protectedBackup();
+        values.put("2026-03-01 23:00", Instant.now().toString());
+        try (Stream<Path> files = Files.walk(cluster.source)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                TreeChanges.writeRandom(
+                        Path.of(file + ".locked"), Files.size(file), file.hashCode());
+                Files.delete(file);
+            }
+        }
+        protectedBackup();
+
+        Runbook page = page("ransomware.md");
+        page.followUpTo("Set the machine up anew");
+        assertThat(cluster.holdfast.say("backup", CLIENT).exit())
+                .as("with the stolen keys")
+                .isNotZero();
+        cluster.processes.kill(List.of("agent-crit-local"));
+        SmallCluster.deleteTree(home.resolve("agents/crit-local"));
+        SmallCluster.deleteTree(cluster.source);
+        page.follow();
+
+        assertSame(clean, cluster.source);
+    }
+
+    private Said as(String machine, String command) throws Exception {
+        return machines.type(
+                machine,
+                "holdfast "
+                        + command
+                        + " --context "
+                        + cluster.folder.resolve(machine + "/context.json"));
+    }
+
+    private void burn(String node) throws Exception {
+        cluster.processes.kill(List.of(node));
+        SmallCluster.deleteTree(home.resolve("nodes/" + node));
+    }
+
+    private Runbook page(String name) throws IOException {
+        return new Runbook(name, values, machines);
+    }
+
+    /** Somebody writes a file on the client. @return all that it has then */
+    private TreeDigest work(String file) throws IOException {
+        TreeChanges.writeRandom(cluster.source.resolve(file), 300_000, file.hashCode());
+        return TreeDigest.of(cluster.source);
+    }
+
+    private UUID protectedBackup() throws Exception {
+        UUID piece = cluster.backup();
+        cluster.awaitStatus(s -> s.unprotectedPieces() == 0 && s.replication().equals("SYNC"));
+        return piece;
+    }
+
+    private void whileStopped(String command) throws Exception {
+        cluster.processes.kill(List.of("l1"));
+        assertThat(machines.type("l1", command).exit()).isZero();
+        cluster.launch.server("l1");
+        cluster.await(cluster.holdfast::storages, _ -> true);
+    }
+
+    private void assertStoresAreLevel() throws Exception {
+        cluster.await(
+                () ->
+                        StoreDifference.between(
+                                cluster.launch.store("l1"), cluster.launch.store("d1")),
+                d -> d.missingAtFirst() == 0 && d.missingAtSecond() == 0);
+    }
+
+    private static void assertSame(TreeDigest expected, Path tree) throws IOException {
+        assertThat(new TreeComparer(0, 0).compare(expected, TreeDigest.of(tree)).differences())
+                .isEmpty();
+    }
+}
