@@ -10,6 +10,7 @@ import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer.ChannelRole;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
@@ -32,6 +33,7 @@ final class Connections
 
     private final Alarms alarms;
     private final OpenConnections strangers = new OpenConnections();
+    private final StrangersBytes sent = new StrangersBytes();
     private final Map<PeerIdentity, Integer> peers = new ConcurrentHashMap<>();
 
     Connections(Alarms alarms) {
@@ -70,10 +72,13 @@ final class Connections
         OpenConnections.Connection stranger =
                 strangers.met(channel.remoteAddress(), () -> cut(channel));
         channel.closeFuture().addListener(_ -> stranger.closed());
+        ChannelHandler counter = sent.counter();
+        channel.pipeline().addFirst(counter);
         tls.handshakeFuture()
                 .addListener(shaken -> {
                     stranger.closed();
                     if (shaken.isSuccess()) {
+                        channel.pipeline().remove(counter);
                         count(channel, identity(tls));
                     }
                 });

@@ -83,6 +83,7 @@ public final class JoinDoor implements AutoCloseable {
     private final LongSupplier nanoClock;
     private final EventLoopGroup loop;
     private final OpenConnections strangers = new OpenConnections();
+    private final StrangersBytes sent = new StrangersBytes();
     private final Quota<ByteBuffer> arrivals = new Quota<>(OF_ADDRESS, ADDRESSES);
     private final Quota<UUID> downloads = new Quota<>(2, DOWNLOADS);
     private long countedSince;
@@ -177,6 +178,7 @@ public final class JoinDoor implements AutoCloseable {
         channel.pipeline()
                 .addLast(
                         new Meter(),
+                        sent.counter(),
                         tls.newHandler(channel.alloc()),
                         new HttpServerCodec(MAX_LINE_BYTES, MAX_HEADER_BYTES, Knock.MAX_BYTES),
                         new HttpObjectAggregator(Knock.MAX_BYTES, true),

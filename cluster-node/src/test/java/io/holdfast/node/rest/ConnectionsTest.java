@@ -1,5 +1,6 @@
 package io.holdfast.node.rest;
 
+import io.netty.buffer.Unpooled;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.tls.OpenConnections;
@@ -87,20 +88,46 @@ class ConnectionsTest {
         Connections connections = new Connections((_, _, _) -> {});
         List<EmbeddedChannel> silent = new ArrayList<>();
         for (int i = 0; i < OpenConnections.STRANGERS + 2; i++) {
-            SSLEngine engine = node.sslContext().createSSLEngine();
-            engine.setUseClientMode(false);
-            EmbeddedChannel channel = new EmbeddedChannel(new SslHandler(engine));
-            channel.pipeline()
-                    .addLast(
-                            ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC,
-                            new HttpServerCodec());
-            connections
-                    .specializeForChannel(channel, ChannelRole.CONNECTION)
-                    .onInitialPipelineBuilt();
-            silent.add(channel);
+            silent.add(stranger(connections));
         }
         silent.forEach(EmbeddedChannel::runPendingTasks);
         assertThat(silent.subList(0, 2)).noneMatch(EmbeddedChannel::isOpen);
         assertThat(silent.subList(2, silent.size())).allMatch(EmbeddedChannel::isOpen);
+    }
+
+    private EmbeddedChannel stranger(Connections connections) {
+        SSLEngine engine = node.sslContext().createSSLEngine();
+        engine.setUseClientMode(false);
+        EmbeddedChannel channel = new EmbeddedChannel(new SslHandler(engine));
+        channel.pipeline()
+                .addLast(
+                        ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC, new HttpServerCodec());
+        connections.specializeForChannel(channel, ChannelRole.CONNECTION).onInitialPipelineBuilt();
+        return channel;
+    }
+
+    /** The JDK keeps a hello until its handshake is over, at 35 times its size. */
+    @Test
+    void manyLongHandshakesAreCutAndUsualOnesGoOn() {
+        Connections connections = new Connections((_, _, _) -> {});
+        List<EmbeddedChannel> begun = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            begun.add(stranger(connections));
+            // A record of a handshake, but for its last byte.
+            begun.getLast()
+                    .writeInbound(
+                            Unpooled.buffer()
+                                    .writeMedium(0x160301)
+                                    .writeShort(16_000)
+                                    .writeZero(15_999));
+        }
+        assertThat(begun.subList(70, 100)).noneMatch(EmbeddedChannel::isOpen);
+        assertThat(begun.subList(0, 60)).allMatch(EmbeddedChannel::isOpen);
+        for (int i = 0; i < 10; i++) {
+            EmbeddedChannel usual = stranger(connections);
+            usual.writeInbound(
+                    Unpooled.buffer().writeMedium(0x160301).writeShort(4_000).writeZero(3_999));
+            assertThat(usual.isOpen()).isTrue();
+        }
     }
 }

@@ -1,0 +1,43 @@
+package io.holdfast.node.rest;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Bounds what the strangers of one server hand to the JDK's TLS, which keeps a hello parsed, at up to 35 times its size.
+ * Once they have sent {@value #OF_ALL} bytes together, whoever sends more than a usual handshake is cut before that is
+ * parsed. To close older ones would not do: their memory is free only after a thread has read all that waits. Thread-safe.
+ */
+final class StrangersBytes {
+    private static final int USUAL = 6 << 10;
+    private static final int OF_ALL = 1 << 20;
+
+    private final AtomicLong all = new AtomicLong();
+
+    /** For one connection, to stand before TLS. What it has let through counts until it is removed. */
+    ChannelHandler counter() {
+        return new ChannelInboundHandlerAdapter() {
+            private long own;
+
+            @Override
+            public void channelRead(ChannelHandlerContext context, Object message) {
+                ByteBuf read = (ByteBuf) message;
+                own += read.readableBytes();
+                if (all.addAndGet(read.readableBytes()) > OF_ALL && own > USUAL) {
+                    read.release();
+                    var _ = context.close();
+                } else {
+                    context.fireChannelRead(read);
+                }
+            }
+
+            @Override
+            public void handlerRemoved(ChannelHandlerContext context) {
+                all.addAndGet(-own);
+            }
+        };
+    }
+}
