@@ -1,5 +1,7 @@
 package io.holdfast.chaos.drill;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PieceView;
@@ -9,7 +11,6 @@ import io.holdfast.node.rest.TlsIdentity;
 import java.net.http.HttpClient;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** What would be dialled after a failover is asked before it. */
 class PreflightIT {

@@ -1,7 +1,5 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.node.api.Requests;
-import io.holdfast.node.record.TestCluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,6 +15,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Level;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.ReconcileView;
+import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StepView;
@@ -24,6 +23,7 @@ import io.holdfast.node.init.AgentIssuer;
 import io.holdfast.node.init.ClusterFiles;
 import io.holdfast.node.init.RecordedKey;
 import io.holdfast.node.init.SeedFile;
+import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.node.rest.RestServer;
 import io.holdfast.standard.ClientResource;

@@ -1,7 +1,5 @@
 package io.holdfast.node.jobs;
 
-import io.holdfast.agent.tls.Revocation;
-import io.holdfast.agent.tls.RevocationList;
 import static io.holdfast.node.site.FakeSite.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -28,6 +26,8 @@ import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.agent.tls.GrpcServerHost;
 import io.holdfast.agent.tls.GrpcTls;
 import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.agent.tls.Revocation;
+import io.holdfast.agent.tls.RevocationList;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.RemoteException;

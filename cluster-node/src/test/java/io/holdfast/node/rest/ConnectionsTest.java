@@ -1,6 +1,5 @@
 package io.holdfast.node.rest;
 
-import io.netty.buffer.Unpooled;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.tls.OpenConnections;
@@ -8,6 +7,7 @@ import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer.ChannelRole;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.ssl.SslHandler;
