@@ -18,7 +18,7 @@ import java.util.TreeSet;
  * <tr><td>S4</td><td>Raft's group goes on without it; then the MBR does</td><td>the members of both sites</td></tr>
  * </table>
  *
- * <p>Nothing waits for the witness, nor for a DR site that an operator has declared lost and removes.
+ * <p>Nothing waits for the witness, and no removal for a site that an operator has declared lost.
  */
 public final class SiteChanges {
     private SiteChanges() {}

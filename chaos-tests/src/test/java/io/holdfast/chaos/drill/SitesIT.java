@@ -65,9 +65,17 @@ class SitesIT {
             c.awaitStatus(s -> s.role().equals("ACTIVE") && s.leader() != null);
             c.backup();
             awaitSync(c, "dr");
+
+            // A witness that never starts keeps the other site out of the next lineage, until it is
+            // removed.
+            assertThat(add(c, "witness", "127.87.3.99").exit()).isZero();
             c.await(
                     () -> c.holdfast.say("switchover", "--to", "local", "--yes"),
                     said -> said.exit() == 0);
+            c.await(() -> remove(c, "witness"), said -> said.exit() == 0);
+            assertThat(remove(c, "witness").out())
+                    .as("as after an interruption")
+                    .contains("revoked");
             c.backup();
             awaitSync(c, "local");
 

@@ -5,14 +5,13 @@ import io.holdfast.agent.join.Newcomer;
 import io.holdfast.agent.join.Token;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.node.api.GcView;
-import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.api.SitesView;
-import io.holdfast.node.api.StatusView;
 import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.init.ClusterPlan;
 import io.holdfast.node.init.Keepsakes;
 import io.holdfast.node.init.MemberJoin;
 import io.holdfast.node.init.NodeEnrolment;
@@ -29,6 +28,7 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -156,12 +156,7 @@ final class SiteCommand {
         @Override
         int run(ClusterClient cluster, Output output) {
             Site removed = Site.ofWord(site);
-            List<String> nodes =
-                    cluster.read(NodeApi::status).members().stream()
-                            .filter(m -> m.site().equals(removed.word()))
-                            .map(StatusView.Member::node)
-                            .toList();
-            if (!nodes.isEmpty() && removed != Site.LOCAL) {
+            if (removed != Site.LOCAL) {
                 confirmation.require(
                         cluster.context().name(),
                         removed == Site.WITNESS
@@ -170,6 +165,12 @@ final class SiteCommand {
                         output);
             }
             Saved<Mbr> saved = change(cluster, removed, List.of());
+            // By the names that they had: after an interruption the MBR lists them no more.
+            int count = removed == Site.WITNESS ? 1 : saved.result().nodes(Site.LOCAL).size();
+            List<String> nodes =
+                    IntStream.rangeClosed(1, count)
+                            .mapToObj(n -> ClusterPlan.nodeId(removed, n))
+                            .toList();
             Revoking.revoke(
                     cluster,
                     nodes.stream().flatMap(n -> NodeEnrolment.subjects(n).stream()).toList(),

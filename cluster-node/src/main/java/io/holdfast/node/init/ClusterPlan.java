@@ -190,7 +190,7 @@ public record ClusterPlan(
         for (String host : hosts) {
             nodes.add(
                     new NodeAddress(
-                            site.word().charAt(0) + Integer.toString(nodes.size() + 1),
+                            nodeId(site, nodes.size() + 1),
                             host,
                             REST,
                             RAFT,
@@ -205,5 +205,10 @@ public record ClusterPlan(
                                             : Set.of(NodeConfig.BACKUP_SERVER)));
         }
         return nodes;
+    }
+
+    /** The name of a site's node; the first has number 1. */
+    public static String nodeId(Site site, int number) {
+        return site.word().charAt(0) + Integer.toString(number);
     }
 }

@@ -43,13 +43,19 @@ public final class Membership {
     public void adopt() {
         UUID lineage = log.lineage();
         Epoch epoch = log.state().epoch();
-        if (!mbr.get().nodes(Site.WITNESS).isEmpty()) {
+        // The other site has to hear that the witness leaves, so it does not wait for that one.
+        boolean leaves =
+                mbr.get().leaving().isPresent()
+                        && !GroupWatch.isStretched(mbr.get(), raft.members(lineage));
+        if (mbr.get().has(Site.WITNESS) && !leaves) {
             adoptStretched(lineage, epoch);
             return;
         }
         for (PeerWatch.Seen peer : watch.all()) {
             Optional<SiteDescription> description = peer.description();
-            if (!peer.reachable() || description.isEmpty() || !log.leads()) {
+            if (!peer.reachable()
+                    || description.filter(d -> d.site() != Site.WITNESS).isEmpty()
+                    || !log.leads()) {
                 continue;
             }
             try {

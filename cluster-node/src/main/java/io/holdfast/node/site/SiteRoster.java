@@ -130,36 +130,32 @@ public final class SiteRoster {
     }
 
     /**
-     * Removes a site, and returns when no node lists it any more. Harmless when repeated while it leaves.
+     * Removes a site, and returns when no node lists it any more. Harmless when repeated.
      *
      * @throws ApiException UNKNOWN when it leaves, and is not gone yet
      */
     private Mbr remove(Site site, String operator) {
         Mbr now = mbr();
         if (!now.has(site)) {
+            if (now.revision() > 1) {
+                return now; // whoever was interrupted still has to revoke its nodes
+            }
             throw new ApiException(
                     ApiException.Kind.NOT_FOUND,
                     "Cluster " + now.name() + " has no site " + site.word(),
                     "See: holdfast node list");
         }
         if (now.leaving().isEmpty()) {
-            revise(
-                    now.withLeaving(site),
-                    asksOtherSite(site),
-                    operator,
-                    "removes site " + site.word());
+            revise(now.withLeaving(site), asksOtherSite(), operator, "removes site " + site.word());
         } else if (now.leaving().get() != site) {
             throw stillLeaves(now);
         }
-        await(
-                () -> !mbr().has(site),
-                asksOtherSite(site),
-                "Site " + site.word() + " is being removed");
+        await(() -> !mbr().has(site), asksOtherSite(), "Site " + site.word() + " is being removed");
         return mbr();
     }
 
-    private boolean asksOtherSite(Site leaving) {
-        return !log.state().isAbandoned(leaving);
+    private boolean asksOtherSite() {
+        return !log.state().isAbandoned(mbr().activeSite().peer());
     }
 
     private static ApiException stillLeaves(Mbr now) {
@@ -178,7 +174,7 @@ public final class SiteRoster {
                     ApiException.Kind.REFUSED,
                     "Refused to change the sites: every node has to take part, and "
                             + silent(behind),
-                    next.leaving().equals(Optional.of(Site.DR))
+                    next.leaving().isPresent() && next.activeSite() == Site.LOCAL
                             ? "Start or upgrade them. If site dr is lost for good, or never started, first: holdfast site abandon dr"
                             : "Start or upgrade them; see: holdfast node list");
         }
@@ -230,7 +226,7 @@ public final class SiteRoster {
     public void finishRemoval() {
         Mbr now = mbr();
         Optional<Site> leaving = now.leaving();
-        if (leaving.isEmpty() || !behind(now.revision(), asksOtherSite(leaving.get())).isEmpty()) {
+        if (leaving.isEmpty() || !behind(now.revision(), asksOtherSite()).isEmpty()) {
             return;
         }
         Mbr next = now.withSite(leaving.get(), List.of());

@@ -44,8 +44,11 @@ final class JobSection extends Section {
 
     /** The job that is forgotten next, when there are too many; it is looked for among the oldest alone. */
     Optional<JobRecord> nextToForget() {
+        // With one site every piece that is kept stays here, and must not hide the jobs behind it.
+        int surplus =
+                all.view().hasOneSite() ? Math.max(0, byId.size() - ClusterState.MAX_JOBS) : 0;
         return byId.values()
-                .limit(OLDEST_LOOKED_AT)
+                .limit(OLDEST_LOOKED_AT + surplus)
                 .filter(job -> job.state() != JobState.OPEN)
                 .filter(job -> !job.isUnprotectedPiece())
                 .filter(job ->

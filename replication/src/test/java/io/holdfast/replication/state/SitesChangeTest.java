@@ -131,4 +131,14 @@ class SitesChangeTest {
         assertThat(state.expiries()).singleElement().matches(Expiry::isEverywhere);
         assertThat(state.unprotectedPieces()).as("what the next DR site would wait for").isEmpty();
     }
+
+    @Test
+    void withOneSitePiecesThatAreKeptHoldNoLaterJob() {
+        for (int job = 100; job < ClusterState.MAX_JOBS + 1_000; job++) {
+            done(Samples.opened(job));
+            done(job < 200 ? Samples.completed(job) : Samples.checkpointed(job));
+        }
+        assertThat(state.unprotectedPieces().size()).isEqualTo(101);
+        assertThat(state.jobs().size()).isLessThan(ClusterState.MAX_JOBS + 101);
+    }
 }
