@@ -224,8 +224,9 @@ public final class Resolver {
                 client.isPresent()
                         ? "Refused "
                                 + who
-                                + ": it has no DR address, and the backup runs at DR. Give it one,"
-                                + " or wait until local is active again."
+                                + ": it has no DR address, and the backup runs at DR. Wait until local is active again, or give it a stand-in: holdfast client enrol "
+                                + client.get()
+                                + " --dr-address HOST"
                         : "Refused "
                                 + address
                                 + ": no Replication row and no client's DR address maps it, and it"

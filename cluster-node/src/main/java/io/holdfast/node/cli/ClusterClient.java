@@ -7,6 +7,7 @@ import io.holdfast.node.api.HealthView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.SitesView;
 import io.holdfast.node.client.RestClient;
+import io.holdfast.node.config.NodeStart;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.rest.TlsIdentity;
 import io.holdfast.standard.Epoch;
@@ -384,7 +385,7 @@ final class ClusterClient implements AutoCloseable {
                                             .map(n -> n.rest().toString())
                                             .toList())
                             + ".",
-                    "Start it there: holdfast server --config node.yml.");
+                    "Start it there: " + NodeStart.command(nodes.getFirst().node().id()) + ".");
         }
         return nodes.stream().filter(Seen::answered).toList();
     }
@@ -444,8 +445,9 @@ final class ClusterClient implements AutoCloseable {
                                     + " operator add "
                                     + context.operator()
                                     + "; or name another --context."
-                            : "Start one: holdfast server --config node.yml; or name another"
-                                    + " --context.");
+                            : "Start one: "
+                                    + NodeStart.command(nodes.getFirst().node().id())
+                                    + "; or name another --context. A start takes some seconds.");
         }
         throw activeSiteIsAway(best, nodes)
                 ? new ApiException(

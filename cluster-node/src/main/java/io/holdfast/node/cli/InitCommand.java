@@ -216,12 +216,10 @@ final class InitCommand implements Callable<Integer> {
         }
         text.append("\nThen: export HOLDFAST_CONTEXT=").append(context);
         text.append("\nTake away:    ").append(ClusterFiles.rootAuthority(folder));
-        text.append(", to a safe place, and delete it here. It makes a new issuer when ");
-        text.append(ClusterFiles.members(folder))
-                .append(" ends or is lost; nothing else needs it.");
+        text.append(", to a safe place, and delete it here: no daily work needs it.");
         text.append(
                 "\n"
-                        + "Keep safe:    the passphrase. It opens the data key, that issuer and the"
+                        + "Keep safe:    the passphrase. It opens the data key, the issuer and the"
                         + " root.\n");
         text.append("Keep apart:   a copy of ")
                 .append(folder.resolve("mbr.json"))

@@ -2,6 +2,8 @@ package io.holdfast.node.view;
 
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.config.NodeStart;
+import io.holdfast.node.init.ClusterPlan;
 import io.holdfast.replication.site.MachineReport;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
@@ -361,7 +363,7 @@ public final class Needs {
                             + " started, and this one waits for "
                             + String.join(" or ", f.others())
                             + "; start it there",
-                    "holdfast server --config node.yml");
+                    NodeStart.command(f.others().getFirst()));
         }
         return new Need(
                 "waits",
@@ -433,7 +435,7 @@ public final class Needs {
                 f.refusesWrites()
                         ? "holdfast ack-policy availability"
                         : f.silent().isPresent()
-                                ? "holdfast server --config node.yml"
+                                ? NodeStart.command(ClusterPlan.nodeId(f.silent().get(), 1))
                                 : "holdfast storage list");
     }
 
@@ -453,7 +455,7 @@ public final class Needs {
                                         ? " has not answered yet"
                                         : " does not answer since " + time(f.heardMicros()))
                                 + "; start it there",
-                        "holdfast server --config node.yml"));
+                        NodeStart.command(f.node())));
     }
 
     private static Optional<Need> unanswered(Fact.Unanswered f, long nowMicros) {
