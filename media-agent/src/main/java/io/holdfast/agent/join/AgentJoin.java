@@ -181,8 +181,8 @@ public final class AgentJoin {
         AgentKeys.save(keys, identity);
         TlsMaterial tls = TlsMaterial.load(identity);
         Path config = home.resolve("agent.json");
+        Endpoint listen = listen(Endpoint.parse(parcel.string("address")), newcomer.door());
         if (Files.notExists(config)) {
-            Endpoint listen = listen(Endpoint.parse(parcel.string("address")), newcomer.door());
             DurableFile.write(
                     config,
                     AgentConfig.first(tls.identity().cluster(), listen)
@@ -192,7 +192,28 @@ public final class AgentJoin {
         AgentStart program = new AgentStart(home, tls);
         String runs = start ? program.start() : "Start it: " + program.byHand();
         return new Joined(
-                parcel.string("client"), config, runs, newcomer.done().filter(_ -> start));
+                parcel.string("client"),
+                config,
+                runs,
+                newcomer.done().filter(_ -> start).or(() -> otherPort(config, listen)));
+    }
+
+    /** A configuration that was there stays, and may name a port that nobody dials any more. */
+    private static Optional<String> otherPort(Path config, Endpoint wanted) {
+        try {
+            return Optional.of(AgentConfig.load(config).listen())
+                    .filter(at -> !at.port().equals(wanted.port()))
+                    .map(at ->
+                            "It listens at "
+                                    + at
+                                    + ", and servers dial port "
+                                    + wanted.requirePort()
+                                    + ". Change 'listen' in "
+                                    + config
+                                    + ", and start it again.");
+        } catch (AgentConfig.Invalid e) {
+            return Optional.ofNullable(e.getMessage());
+        }
     }
 
     /**
