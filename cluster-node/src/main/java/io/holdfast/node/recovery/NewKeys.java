@@ -29,8 +29,8 @@ import java.util.function.BinaryOperator;
 
 /**
  * The certificates of a recovery: an operator's, who revokes those of the lost machines, and the node's, which begin after
- * that. So a lost machine that turns up again is refused by everybody, whatever epoch it is in. Its issuer of agents stays good:
- * the agents that have survived need it.
+ * that. So a lost machine that turns up again is refused by everybody, whatever epoch it is in. Its issuer of agents ends, too:
+ * the node certifies the recorded keys of those that have survived anew.
  */
 final class NewKeys {
     /** A node takes a revocation that is five minutes off its clock, and certificates begin as early: half for each. */
@@ -77,7 +77,6 @@ final class NewKeys {
                         operator,
                         lostNodes.stream()
                                 .flatMap(node -> NodeEnrolment.subjects(node).stream())
-                                .filter(subject -> !subject.startsWith("issuer/"))
                                 .toList(),
                         InstantSource.offset(clock, BACK.negated()));
         note(ofLost);

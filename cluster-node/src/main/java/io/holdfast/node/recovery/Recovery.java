@@ -1,5 +1,6 @@
 package io.holdfast.node.recovery;
 
+import io.holdfast.agent.Listening;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.chunk.WrongPassphrase;
@@ -143,7 +144,11 @@ final class Recovery {
         List<String> here =
                 all.stream()
                         .filter(n ->
-                                named.map(n.id()::equals).orElse(true) && MbrBoot.canBind(n.host()))
+                                named.map(n.id()::equals).orElse(true)
+                                        && MbrBoot.canBind(
+                                                named.isPresent()
+                                                        ? Listening.host(n.host())
+                                                        : n.host()))
                         .map(NodeAddress::id)
                         .toList();
         if (here.size() > 1) {
@@ -160,7 +165,7 @@ final class Recovery {
                             + "; the MBR lists "
                             + MbrBoot.shown(all)
                             + ".",
-                    "Give it the lost node's address, or point that node's host name at it.");
+                    "Give it the lost node's address, or point that node's host name at it; behind NAT, say --node ID.");
         }
         return here.getFirst();
     }
@@ -403,6 +408,12 @@ final class Recovery {
                                 "Mount one there, or name one with --store; or start the other nodes."));
         ClusterState state = from.tail().materialize();
         requireListed(state.mbr().orElseThrow());
+        if (state.mbr().flatMap(Mbr::leaving).equals(Optional.of(site))) {
+            throw RecoveryPlan.refused(
+                    self,
+                    "its site was being removed, and takes over no more",
+                    "Recover node l1 from this store, on a machine that has that one's address.");
+        }
         confirm.accept(
                 "No site answers with a majority of its nodes. Node "
                         + self

@@ -1,6 +1,7 @@
 package io.holdfast.node.recovery;
 
 import io.holdfast.agent.DurableFile;
+import io.holdfast.agent.Listening;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.catalog.CatalogMove;
@@ -54,12 +55,12 @@ final class StoppedCatalog implements AutoCloseable {
                             + " belongs to "
                             + owner
                             + ", who could not use what root writes there.",
-                    "Run this as that user: sudo -u " + owner + " ...");
+                    "Run this as that user: runuser -u " + owner + " -- ...");
         }
         int number = node.listen().catalog().orElseThrow();
         this.port = new ServerSocket();
         try {
-            port.bind(new InetSocketAddress(node.listen().host(), number));
+            port.bind(new InetSocketAddress(Listening.host(node.listen().host()), number));
         } catch (IOException e) {
             port.close();
             throw new ApiException(

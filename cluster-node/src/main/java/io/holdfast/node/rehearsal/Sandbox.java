@@ -1,6 +1,7 @@
 package io.holdfast.node.rehearsal;
 
 import io.holdfast.agent.AlarmKeeper;
+import io.holdfast.agent.Listening;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.proto.v1.EpochNamespace;
 import io.holdfast.agent.proto.v1.Ticket;
@@ -140,7 +141,7 @@ final class Sandbox implements AutoCloseable {
             GrpcServerHost storage =
                     own(
                             GrpcServerHost.builder(of.tls())
-                                    .listen(new InetSocketAddress(of.host(), 0))
+                                    .listen(new InetSocketAddress(Listening.host(of.host()), 0))
                                     .service(service, Set.of(PeerIdentity.AGENT))
                                     .start());
             storagePort = storage.port();
@@ -162,7 +163,7 @@ final class Sandbox implements AutoCloseable {
         for (int i = 0; i < TRIES; i++) {
             int port = FIRST_PORT + random.nextInt(PORTS);
             try (ServerSocket probe = new ServerSocket()) {
-                probe.bind(new InetSocketAddress(host, port));
+                probe.bind(new InetSocketAddress(Listening.host(host), port));
                 return port;
             } catch (IOException taken) {
                 last = taken;
