@@ -206,7 +206,7 @@ public final class HoldfastCommand implements Runnable {
         }
         RecordCommands.addTo(line);
         line.registerConverter(ShortId.class, ShortId::parse);
-        line.setUsageHelpAutoWidth(true);
+
         line.setUsageHelpLongOptionsMaxWidth(30);
         line.setHelpFactory(Usage::new);
         prepare(line);

@@ -90,7 +90,7 @@ final class ManCommand implements Callable<Integer> {
     }
 
     private static String markdown(String heading, CommandLine command) {
-        command.getCommandSpec().usageMessage().autoWidth(false).width(100);
+        command.getCommandSpec().usageMessage().width(100);
         StringBuilder page = new StringBuilder(heading);
         page.append(' ').append(command.getCommandSpec().qualifiedName()).append("\n\n```text\n");
         page.append(command.getUsageMessage(CommandLine.Help.Ansi.OFF)).append("```\n\n");
