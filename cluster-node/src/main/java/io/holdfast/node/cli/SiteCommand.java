@@ -22,6 +22,7 @@ import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -110,6 +111,15 @@ final class SiteCommand {
             }
             List<String> names = hosts.stream().map(h -> Endpoint.ofHost(h).host()).toList();
             Path dir = members.clusterDir(cluster.context().clusterDir());
+            for (String host : names) {
+                if (new InetSocketAddress(host, 0).isUnresolved()) {
+                    output.note(
+                            "! This machine does not know the name "
+                                    + host
+                                    + ". Every node has to; if it is mistyped: holdfast site remove "
+                                    + added.word());
+                }
+            }
             CertificateAuthority issuer = members.open(dir);
             Keepsakes sealed = members.sealed(dir);
             Inviting inviting = new Inviting(cluster, validity);
@@ -130,6 +140,8 @@ final class SiteCommand {
                     text.append(line.text());
                 }
             }
+            text.append(
+                    "The MBR has changed: put a new copy of a node's mbr.json into the safe.\n");
             output.saved(
                     saved.with(new Added(SitesView.of(saved.result()), lines)), text.toString());
             return ExitCode.DONE;

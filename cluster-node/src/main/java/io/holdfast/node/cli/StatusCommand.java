@@ -44,7 +44,16 @@ final class StatusCommand extends ApiCommand {
     /** A line for each thing; of a kind that has many, the first ones. */
     private static String needs(StatusView s) {
         if (s.needs().isEmpty()) {
-            return "Nothing needs anybody.\n";
+            // For ten seconds a silent site is taken for a hiccup of the line, and needs nobody
+            // yet.
+            boolean heard =
+                    s.members().stream()
+                            .anyMatch(m -> m.reachable() && m.site().equals(s.activeSite()));
+            return heard
+                    ? "Nothing needs anybody.\n"
+                    : "Site "
+                            + s.activeSite()
+                            + ", which is active, did not answer just now: ask again in ten seconds.\n";
         }
         StringBuilder text = new StringBuilder();
         Map<String, List<StatusView.Need>> kinds = new LinkedHashMap<>();

@@ -162,8 +162,9 @@ final class JobService {
                     throw new ApiException(
                             ApiException.Kind.REFUSED,
                             "Refused: " + why,
-                            "Wait for the switchover home; what must go on at DR needs a system"
-                                    + " there, and its address: see holdfast client add --help",
+                            "Wait for the switchover home, or give it a stand-in: holdfast client enrol "
+                                    + client.view().name()
+                                    + " --dr-address HOST",
                             lookup.state().epoch().toString(),
                             "DR",
                             null);
