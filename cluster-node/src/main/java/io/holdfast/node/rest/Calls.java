@@ -2,6 +2,7 @@ package io.holdfast.node.rest;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.Origin;
 import io.micronaut.http.HttpRequest;
 import java.util.Optional;
 import java.util.UUID;
@@ -14,7 +15,13 @@ final class Calls {
 
     /** Calls with the request's peer as the current caller. */
     static <T> T as(HttpRequest<?> request, Supplier<T> call) {
-        return ScopedValue.where(Caller.CURRENT, PeerFilter.caller(request)).call(call::get);
+        return ScopedValue.where(Caller.CURRENT, PeerFilter.caller(request))
+                .call(() -> origin(request).during(call));
+    }
+
+    /** From where a request came. */
+    static Origin origin(HttpRequest<?> request) {
+        return Origin.of(request.getRemoteAddress(), request.getHeaders().get(Origin.HEADER));
     }
 
     /**

@@ -7,6 +7,7 @@ import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.ErrorView;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.Route;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Uuid7;
@@ -140,8 +141,15 @@ public final class RestClient {
                                 .method(method, publisher(signed.get().body()))
                         : request(path, timeout).method(method, publisher(content));
         signed.ifPresent(s -> s.headers().forEach(request::header));
+        String from = Origin.current().onward();
+        if (!from.isEmpty()) {
+            request.header(Origin.HEADER, from);
+        }
         HttpResponse<String> answer =
                 send(request.header("Content-Type", "application/json").build(), true);
+        if (signed.isPresent() && !identity.isOperator()) {
+            SentOn.answered();
+        }
         if (answer.statusCode() / 100 != 2) {
             throw error(answer, true);
         }

@@ -1,0 +1,62 @@
+package io.holdfast.node.api;
+
+import java.net.InetSocketAddress;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * From where a request came, for the audit log. While one is current, the REST client tells it to the node that it asks.
+ *
+ * @param address of the other end of the connection; empty when a node acts by itself
+ * @param said the addresses that the request had come from before, as that end says, the first one first and with spaces
+ *     between them; nothing proves them
+ */
+public record Origin(String address, String said) {
+    /** The header that carries {@link #onward}. */
+    public static final String HEADER = "Holdfast-From";
+
+    private static final ScopedValue<Origin> CURRENT = ScopedValue.newInstance();
+    private static final Pattern ADDRESS = Pattern.compile("[0-9a-fA-F.:]{2,45}");
+    private static final int MOST_SAID = 3;
+
+    /** Of what a node does by itself. */
+    public static final Origin NONE = new Origin("", "");
+
+    /** Of a connection, such as a browser's. */
+    public static Origin of(InetSocketAddress peer) {
+        return of(peer, null);
+    }
+
+    /** Of a connection with what its {@link #HEADER} says: the last three addresses in it, and nothing else. */
+    public static Origin of(InetSocketAddress peer, @Nullable String header) {
+        List<String> said =
+                header == null
+                        ? List.of()
+                        : Arrays.stream(header.split(" ", -1))
+                                .filter(ADDRESS.asMatchPredicate())
+                                .toList();
+        String address =
+                peer.isUnresolved() ? peer.getHostString() : peer.getAddress().getHostAddress();
+        return new Origin(
+                address.split("%", 2)[0],
+                String.join(" ", said.subList(Math.max(0, said.size() - MOST_SAID), said.size())));
+    }
+
+    /** That of the request which this thread serves. */
+    public static Origin current() {
+        return CURRENT.orElse(NONE);
+    }
+
+    /** Does something in this thread with this as the current one. */
+    public <T> T during(Supplier<T> call) {
+        return ScopedValue.where(CURRENT, this).call(call::get);
+    }
+
+    /** What the next node is told. */
+    public String onward() {
+        return (said + " " + address).strip();
+    }
+}
