@@ -6,11 +6,17 @@ import java.nio.CharBuffer;
 import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.concurrent.Semaphore;
 import org.bouncycastle.crypto.generators.Argon2BytesGenerator;
 import org.bouncycastle.crypto.params.Argon2Parameters;
 
 /** Argon2id by Bouncy Castle: the one class here that needs it, loaded only for passphrases. */
 public final class Argon2id {
+    /** Room for one passphrase, and something cheaper beside it. */
+    private static final int ROOM_KIB = 96 << 10;
+
+    private static final Semaphore ROOM = new Semaphore(ROOM_KIB, true);
+
     private Argon2id() {}
 
     /**
@@ -41,8 +47,31 @@ public final class Argon2id {
         }
     }
 
-    /** A key of {@code bytes} bytes. The caller wipes the passphrase and the key. */
+    /**
+     * A key of {@code bytes} bytes. The caller wipes the passphrase and the key. Callers take turns, so that many at once
+     * cannot exhaust the heap of a server.
+     *
+     * @throws FormatException when it costs more than usual, and more than a third of the heap
+     */
     public static byte[] derive(char[] passphrase, byte[] salt, Cost cost, int bytes) {
+        long mostKib = Math.max(ROOM_KIB, Runtime.getRuntime().maxMemory() / 3 / 1024);
+        if (cost.memoryKib() > mostKib) {
+            throw new FormatException(
+                    "Argon2id cost",
+                    cost.memoryKib() + " KiB",
+                    0,
+                    "at most " + mostKib + " KiB with this heap");
+        }
+        int taken = Math.min(cost.memoryKib(), ROOM_KIB);
+        ROOM.acquireUninterruptibly(taken);
+        try {
+            return compute(passphrase, salt, cost, bytes);
+        } finally {
+            ROOM.release(taken);
+        }
+    }
+
+    private static byte[] compute(char[] passphrase, byte[] salt, Cost cost, int bytes) {
         byte[] space = new byte[3 * passphrase.length];
         ByteBuffer utf8 = ByteBuffer.wrap(space);
         StandardCharsets.UTF_8

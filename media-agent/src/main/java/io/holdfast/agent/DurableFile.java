@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -64,8 +65,11 @@ public final class DurableFile {
         }
     }
 
-    /** Makes the names in a folder durable. */
+    /** Makes the names in a folder durable. A file system in memory has nothing to do for that. */
     public static void syncFolder(Path folder) throws IOException {
+        if (!folder.getFileSystem().equals(FileSystems.getDefault())) {
+            return;
+        }
         try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
             channel.force(true);
         }

@@ -1,10 +1,14 @@
 package io.holdfast.node.init;
 
+import com.google.common.jimfs.Configuration;
+import com.google.common.jimfs.Jimfs;
 import io.holdfast.agent.DurableFile;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.pki.Credentials;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -85,6 +89,45 @@ public final class OperatorFolder {
         credentials.save(identity);
         keepsakes.save(home);
         return context;
+    }
+
+    /** An empty file system in memory that can hold such a folder, and so many bytes in all. The caller closes it. */
+    public static FileSystem inMemory(long maxBytes) {
+        return Jimfs.newFileSystem(
+                Configuration.unix().toBuilder()
+                        .setAttributeViews("basic", "owner", "posix")
+                        .setBlockSize(1024)
+                        .setMaxSize(maxBytes)
+                        .setMaxCacheSize(0)
+                        .build());
+    }
+
+    /**
+     * Copies all that an operator has into a new folder, which names nothing outside itself.
+     *
+     * @return the context's file
+     */
+    public static Path copy(OperatorContext of, Path home) throws IOException {
+        copyFiles(of.identity(), home.resolve("identity"));
+        if (Files.isDirectory(ClusterFiles.members(of.clusterDir()))) {
+            copyFiles(ClusterFiles.members(of.clusterDir()), ClusterFiles.members(home));
+        }
+        Path context = home.resolve("context.json");
+        ClusterFiles.write(
+                context,
+                OperatorContext.print(
+                        of.cluster(), of.name(), of.operator(), "identity", ".", of.nodes()));
+        return context;
+    }
+
+    private static void copyFiles(Path from, Path to) throws IOException {
+        ClusterFiles.folder(to);
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(from, Files::isRegularFile)) {
+            for (Path file : files) {
+                DurableFile.writePrivate(
+                        to.resolve(file.getFileName().toString()), Files.readAllBytes(file));
+            }
+        }
     }
 
     /** Removes the folder: the operator was refused. */

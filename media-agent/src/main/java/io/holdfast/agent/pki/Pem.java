@@ -1,5 +1,6 @@
 package io.holdfast.agent.pki;
 
+import io.holdfast.agent.DurableFile;
 import io.holdfast.standard.FormatException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -208,8 +209,6 @@ public final class Pem {
         }
         Files.setPosixFilePermissions(temporary, mode); // whatever the umask took away
         Files.move(temporary, absolute, StandardCopyOption.ATOMIC_MOVE);
-        try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
+        DurableFile.syncFolder(folder);
     }
 }
