@@ -63,6 +63,7 @@ class LayeringTest {
                     "alerts",
                     "recovery",
                     "service",
+                    "access",
                     "server");
 
     /** What a pure value or decision must not name: the world is at the edges. */

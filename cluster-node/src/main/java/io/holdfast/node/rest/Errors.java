@@ -27,7 +27,7 @@ final class Errors {
         @Override
         @SuppressWarnings("rawtypes") // Micronaut's interface is so
         public HttpResponse<ErrorView> handle(HttpRequest request, ApiException exception) {
-            return HttpResponse.<ErrorView>status(exception.kind().httpStatus(), "")
+            return HttpResponse.<ErrorView>status(exception.httpStatus(), "")
                     .body(exception.view());
         }
     }

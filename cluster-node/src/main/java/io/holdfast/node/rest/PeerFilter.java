@@ -1,10 +1,12 @@
 package io.holdfast.node.rest;
 
 import io.holdfast.agent.Alarms;
+import io.holdfast.agent.tls.CertifiedRights;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.client.SignedRequest;
+import io.holdfast.standard.Rights;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.annotation.Body;
 import io.micronaut.http.annotation.RequestFilter;
@@ -50,6 +52,7 @@ final class PeerFilter {
     @ExecuteOn(TaskExecutors.BLOCKING)
     void check(HttpRequest<?> request, @Body byte @Nullable [] body) {
         PeerIdentity peer;
+        Rights rights;
         try {
             X509Certificate certificate =
                     request.getCertificate()
@@ -59,11 +62,13 @@ final class PeerFilter {
                                     () -> new CertificateException("no client certificate came"));
             peer = PeerIdentity.from(certificate);
             tls.revocations().check(certificate);
+            rights = CertifiedRights.of(certificate);
         } catch (CertificateException e) {
             throw new Forbidden(": " + e.getMessage(), CONTEXT);
         }
         try {
-            request.setAttribute(CALLER, admit(peer, request, body == null ? NOTHING : body));
+            request.setAttribute(
+                    CALLER, admit(peer, rights, request, body == null ? NOTHING : body));
         } catch (Forbidden e) {
             // An operator may have a wrong clock, or the wrong folder; others have no business
             // here.
@@ -74,7 +79,7 @@ final class PeerFilter {
         }
     }
 
-    private Caller admit(PeerIdentity peer, HttpRequest<?> request, byte[] body) {
+    private Caller admit(PeerIdentity peer, Rights rights, HttpRequest<?> request, byte[] body) {
         boolean isNode = peer.role().equals(PeerIdentity.NODE);
         if (!isNode && !peer.role().equals(PeerIdentity.OPERATOR)) {
             throw new Forbidden(
@@ -84,11 +89,20 @@ final class PeerFilter {
                             + peer.id(),
                     CONTEXT);
         }
+        String from = request.getRemoteAddress().getHostString();
         Caller caller =
                 signed(request, body)
-                        .map(signed -> signer(peer, signed))
+                        .map(signed -> signer(peer, signed, from))
                         .orElseGet(() ->
-                                new Caller(peer.role(), peer.id(), isNode ? peer.id() : null));
+                                isNode
+                                        ? new Caller(
+                                                peer.role(),
+                                                peer.id(),
+                                                peer.id(),
+                                                null,
+                                                Rights.NONE,
+                                                from)
+                                        : Caller.operator(peer.id(), rights, from));
         if (caller.isNode() && !isForNodes(request)) {
             throw new Forbidden(
                     ": node "
@@ -113,7 +127,7 @@ final class PeerFilter {
                 request.getMethodName(), path, body, name -> request.getHeaders().get(name));
     }
 
-    private Caller signer(PeerIdentity peer, SignedRequest request) {
+    private Caller signer(PeerIdentity peer, SignedRequest request, String from) {
         PeerIdentity signer = signatures.check(request);
         boolean sentOn = peer.role().equals(PeerIdentity.NODE);
         if (!sentOn && !peer.equals(signer)) {
@@ -121,7 +135,13 @@ final class PeerFilter {
                     " " + request + ": " + signer + " signed it, and " + peer + " sends it.",
                     "An operator sends what it has signed itself.");
         }
-        return new Caller(signer.role(), signer.id(), sentOn ? peer.id() : null, request);
+        return new Caller(
+                signer.role(),
+                signer.id(),
+                sentOn ? peer.id() : null,
+                request,
+                CertifiedRights.orNone(request.chain().getFirst()),
+                from);
     }
 
     /** What is not there at all is answered so, whoever asks. */

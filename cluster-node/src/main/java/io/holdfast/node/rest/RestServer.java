@@ -3,6 +3,8 @@ package io.holdfast.node.rest;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.CoreApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.config.NodeConfig;
 import io.micronaut.context.ApplicationContext;
@@ -74,20 +76,20 @@ public final class RestServer implements AutoCloseable {
     }
 
     /** Starts the server at a host and a port, 0 for any free one. */
-    public static RestServer start(String host, int port, TlsMaterial tls, NodeApi api)
+    public static RestServer start(String host, int port, TlsMaterial tls, CoreApi api)
             throws IOException {
         return start(host, port, tls, api, (who, kind, what) -> {}, InstantSource.system());
     }
 
     /** The same; {@code clock} judges when operators signed. */
     static RestServer start(
-            String host, int port, TlsMaterial tls, NodeApi api, Alarms alarms, InstantSource clock)
+            String host, int port, TlsMaterial tls, CoreApi api, Alarms alarms, InstantSource clock)
             throws IOException {
         ApplicationContext context =
                 ApplicationContext.builder()
                         .deduceEnvironment(false)
                         .banner(false)
-                        .singletons(api, tls, alarms, new SignatureCheck(tls, clock))
+                        .singletons(Apis.of(api), tls, alarms, new SignatureCheck(tls, clock))
                         .properties(
                                 Map.ofEntries(
                                         Map.entry(ENABLED, true),

@@ -13,6 +13,8 @@ import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
+import io.holdfast.node.access.Gate;
+import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.config.ConfigException;
@@ -540,7 +542,9 @@ final class NodeServer implements AutoCloseable {
         own(alerts).start(controller, attention);
         care.ifPresent(StoreCare::start);
         certificates.start(controller.tempo());
-        own(RestServer.start(config, tls, (NodeApi) api, alarms));
+        List<Object> parts = new ArrayList<>(List.of(api));
+        NodeApi gated = Gate.before(Apis.of(parts.toArray()), log::state);
+        own(RestServer.start(config, tls, gated, alarms));
         if (site != Site.WITNESS) {
             own(JoinDoor.open(config, tls, Invitations.of(config, tls, api, alarms, clock)));
         }

@@ -96,7 +96,7 @@ public final class Invitations implements Reception {
         return new Invitations(
                 new Self(config.node(), config.site(), config.identity()),
                 tls,
-                node.book(),
+                node.serving().book(),
                 node::certifyAgent,
                 alarms,
                 clock);

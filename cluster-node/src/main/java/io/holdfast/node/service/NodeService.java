@@ -9,6 +9,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.CoreApi;
 import io.holdfast.node.api.EndingView;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.ExpiryView;
@@ -79,7 +80,7 @@ import org.slf4j.LoggerFactory;
  * the leader knows (running jobs). Writes are served by the leader of the active site, and sent on to
  * it once by any other node that knows it; failover is served where it is asked.
  */
-public final class NodeService implements NodeApi {
+public final class NodeService implements CoreApi {
     private static final Logger LOG = LoggerFactory.getLogger(NodeService.class);
     private static final Set<String> SANDBOX_ROLES =
             Set.of(NodeConfig.STORAGE, NodeConfig.CATALOG_SERVER);
@@ -145,8 +146,9 @@ public final class NodeService implements NodeApi {
         this.nodes = nodes;
     }
 
-    Invitations.Book book() {
-        return serving.book();
+    /** Who serves a request: for the other parts of the API. */
+    public Serving serving() {
+        return serving;
     }
 
     /** @throws ApiException UNAVAILABLE while this node has not received the cluster's record */

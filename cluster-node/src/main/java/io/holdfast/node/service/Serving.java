@@ -17,7 +17,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Decides which node serves a request, this one or the leader, and says how safe a write is. Thread-safe. */
-final class Serving {
+public final class Serving {
     /** How long a write waits for a leader: a lease, and an election after it. */
     private static final Duration ELECTION = Duration.ofSeconds(12);
 
@@ -42,7 +42,8 @@ final class Serving {
         this.nodes = nodes;
     }
 
-    static boolean isSentOn() {
+    /** Whether another node has sent the current request on. */
+    public static boolean isSentOn() {
         return Caller.current().map(Caller::forwardedBy).isPresent();
     }
 
@@ -58,7 +59,8 @@ final class Serving {
                 .map(node -> nodes.apply(Endpoint.of(node.host(), node.restPort())));
     }
 
-    <T> T write(Function<NodeApi, T> there, Supplier<T> here) {
+    /** Does it at the leader of the active site: here, or there. */
+    public <T> T write(Function<NodeApi, T> there, Supplier<T> here) {
         site.tempo().stir();
         return atLeader.write(there, here);
     }
@@ -67,7 +69,7 @@ final class Serving {
      * Writes what the cluster's ack policy binds, here or at the leader, and says how safe it is. What can
      * not be PROTECTED now is refused where the policy asks for protection.
      */
-    <T> Saved<T> save(String what, Function<NodeApi, Saved<T>> there, Supplier<T> here) {
+    public <T> Saved<T> save(String what, Function<NodeApi, Saved<T>> there, Supplier<T> here) {
         return write(
                 there,
                 () -> {
@@ -77,7 +79,7 @@ final class Serving {
     }
 
     /** The same for what deals with the loss of a site or a store: no policy stands in its way. */
-    <T> Saved<T> saveAnyway(Function<NodeApi, Saved<T>> there, Supplier<T> here) {
+    public <T> Saved<T> saveAnyway(Function<NodeApi, Saved<T>> there, Supplier<T> here) {
         return write(there, () -> saved(false, log.noting(here)));
     }
 
@@ -148,7 +150,7 @@ final class Serving {
     }
 
     /** Reads what the leader knows best; here when it cannot be asked. */
-    <T> T read(Function<NodeApi, T> there, Supplier<T> here) {
+    public <T> T read(Function<NodeApi, T> there, Supplier<T> here) {
         Optional<NodeApi> leader = leader();
         if (leader.isPresent()) {
             try {

@@ -8,6 +8,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.CoreApi;
 import io.holdfast.node.api.EndingView;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.ExpiryView;
@@ -24,7 +25,6 @@ import io.holdfast.node.api.LossLedgerView;
 import io.holdfast.node.api.MetricsView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.MoveView;
-import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.Protection;
@@ -58,7 +58,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A node that answers with the same values every time, or with the problem it was told. */
-public final class FakeNodeApi implements NodeApi {
+public final class FakeNodeApi implements CoreApi {
     public static final UUID CLUSTER = new UUID(1, 1);
     public static final UUID LINEAGE = new UUID(2, 2);
     public static final UUID CLIENT = new UUID(3, 3);

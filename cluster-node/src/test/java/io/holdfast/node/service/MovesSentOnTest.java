@@ -1,5 +1,6 @@
 package io.holdfast.node.service;
 
+import io.holdfast.node.api.Apis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -28,7 +29,7 @@ class MovesSentOnTest {
                     seen.add(sent.look(new UUID(5, 6)));
                 };
         Requests.Switchover move = new Requests.Switchover("dr", "ada", "", operation, null, null);
-        assertThat(sent.sendOn(operation, leader, () -> leader.switchover(move)).to())
+        assertThat(sent.sendOn(operation, Apis.of(leader), () -> leader.switchover(move)).to())
                 .isEqualTo("dr");
         assertThat(seen.get(0).map(MoveView::steps)).contains(leader.steps.get());
         assertThat(seen.get(1)).isEmpty();
@@ -40,12 +41,12 @@ class MovesSentOnTest {
         assertThatThrownBy(() ->
                         sent.sendOn(
                                 operation,
-                                leader,
+                                Apis.of(leader),
                                 () -> {
                                     throw new IllegalStateException("refused");
                                 }))
                 .hasMessage("refused");
         assertThat(sent.look(operation)).isEmpty();
-        assertThat(sent.sendOn(null, leader, () -> "done")).isEqualTo("done");
+        assertThat(sent.sendOn(null, Apis.of(leader), () -> "done")).isEqualTo("done");
     }
 }

@@ -1,8 +1,10 @@
 package io.holdfast.agent.pki;
 
+import io.holdfast.agent.tls.CertifiedRights;
 import io.holdfast.agent.tls.IssuerIdentity;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.standard.Rights;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Path;
@@ -19,9 +21,9 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
@@ -66,6 +68,9 @@ public final class CertificateAuthority {
     private final InstantSource clock;
     private final SecureRandom random;
 
+    /** Of the operators and their deputies that it certifies. */
+    private final Rights rights;
+
     private CertificateAuthority(
             UUID cluster,
             X509Certificate root,
@@ -73,6 +78,25 @@ public final class CertificateAuthority {
             PrivateKey key,
             InstantSource clock,
             SecureRandom random) {
+        this(
+                cluster,
+                root,
+                chain,
+                key,
+                clock,
+                random,
+                chain.isEmpty() ? Rights.ADMINISTRATOR : CertifiedRights.orNone(chain.getFirst()));
+    }
+
+    private CertificateAuthority(
+            UUID cluster,
+            X509Certificate root,
+            List<X509Certificate> chain,
+            PrivateKey key,
+            InstantSource clock,
+            SecureRandom random,
+            Rights rights) {
+        this.rights = rights;
         this.cluster = cluster;
         this.root = root;
         this.chain = List.copyOf(chain);
@@ -97,7 +121,7 @@ public final class CertificateAuthority {
                                 now.plus(validity),
                                 random,
                                 2,
-                                Optional.empty()),
+                                List.of()),
                         pair.getPublic(),
                         pair.getPublic(),
                         pair.getPrivate());
@@ -154,6 +178,14 @@ public final class CertificateAuthority {
         return below(scope, id, notBefore, validity);
     }
 
+    /**
+     * This authority, writing these rights into what it certifies for operators and their deputies. Without this it gives
+     * all that it has; every peer refuses what a deputy gave beyond that.
+     */
+    public CertificateAuthority giving(Rights given) {
+        return new CertificateAuthority(cluster, root, chain, key, clock, random, given);
+    }
+
     /** Its certificates and its open key. */
     public Credentials credentials() {
         return new Credentials(root, chain.isEmpty() ? List.of(root) : chain, key);
@@ -207,10 +239,18 @@ public final class CertificateAuthority {
                             case MEMBERS, NODE -> 1;
                             case AGENTS, OPERATOR -> 0;
                         },
-                        Optional.of(identity)),
+                        uris(identity.uri(), identity.scope() == IssuerIdentity.Scope.OPERATOR)),
                 subject,
                 issuer().getPublicKey(),
                 key);
+    }
+
+    private List<GeneralName> uris(String identity, boolean ofOperator) {
+        return Stream.concat(
+                        Stream.of(identity),
+                        CertifiedRights.uri(rights).filter(_ -> ofOperator).stream())
+                .map(uri -> new GeneralName(GeneralName.uniformResourceIdentifier, uri))
+                .toList();
     }
 
     private Instant end(Instant wanted) {
@@ -219,7 +259,7 @@ public final class CertificateAuthority {
     }
 
     /**
-     * The same certificate once more, with a later end: same identity, same key, same hosts. It begins
+     * The same certificate once more, with a later end: same identity, key, hosts and rights. It begins
      * when the old one did, so that what revokes the old one revokes it, too.
      *
      * @param old a peer's certificate, or the one of an issuer of agents
@@ -245,7 +285,8 @@ public final class CertificateAuthority {
                 hosts.add(String.valueOf(name.get(1)));
             }
         }
-        return issue(identity.role(), identity.id(), old.getPublicKey(), begins, ends, hosts);
+        return giving(CertifiedRights.of(old))
+                .issue(identity.role(), identity.id(), old.getPublicKey(), begins, ends, hosts);
     }
 
     /**
@@ -398,8 +439,8 @@ public final class CertificateAuthority {
                         new X500Principal(
                                 "CN=" + plain(role) + " " + plain(id) + ", O=holdfast " + cluster),
                         publicKey);
-        List<GeneralName> names = new ArrayList<>();
-        names.add(new GeneralName(GeneralName.uniformResourceIdentifier, identity.uri()));
+        List<GeneralName> names =
+                new ArrayList<>(uris(identity.uri(), role.equals(PeerIdentity.OPERATOR)));
         for (String host : hosts) {
             boolean address = host.indexOf(':') >= 0 || IPV4.matcher(host).matches();
             names.add(new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, host));
@@ -478,7 +519,7 @@ public final class CertificateAuthority {
             Instant notAfter,
             SecureRandom random,
             int authoritiesBelow,
-            Optional<IssuerIdentity> identity) {
+            List<GeneralName> names) {
         JcaX509v3CertificateBuilder builder =
                 new JcaX509v3CertificateBuilder(
                         issuer,
@@ -494,14 +535,11 @@ public final class CertificateAuthority {
                     Extension.keyUsage,
                     true,
                     new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
-            if (identity.isPresent()) {
+            if (!names.isEmpty()) {
                 builder.addExtension(
                         Extension.subjectAlternativeName,
                         false,
-                        new GeneralNames(
-                                new GeneralName(
-                                        GeneralName.uniformResourceIdentifier,
-                                        identity.get().uri())));
+                        new GeneralNames(names.toArray(GeneralName[]::new)));
             }
         } catch (CertIOException e) {
             throw new IllegalStateException("Cannot encode the extensions of " + name, e);

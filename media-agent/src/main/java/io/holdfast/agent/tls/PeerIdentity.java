@@ -80,7 +80,7 @@ public record PeerIdentity(UUID cluster, String role, String id) {
      * @throws CertificateException when there is none, more than one, or one of unknown form
      */
     public static PeerIdentity from(X509Certificate certificate) throws CertificateException {
-        List<String> uris = uris(certificate, "holdfast:");
+        List<String> uris = uris(certificate, "holdfast://");
         if (uris.size() != 1) {
             throw new CertificateException(
                     "Refused certificate "

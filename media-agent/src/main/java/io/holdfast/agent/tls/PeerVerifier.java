@@ -1,5 +1,6 @@
 package io.holdfast.agent.tls;
 
+import io.holdfast.standard.Rights;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathValidator;
 import java.security.cert.CertificateException;
@@ -34,7 +35,12 @@ final class PeerVerifier {
     record Link(String subject, Instant begins) {}
 
     /** A peer of this cluster, and the time in which its whole chain is valid. */
-    record Verified(PeerIdentity identity, Instant notBefore, Instant notAfter, List<Link> chain) {
+    record Verified(
+            PeerIdentity identity,
+            Instant notBefore,
+            Instant notAfter,
+            List<Link> chain,
+            Rights rights) {
         /** @throws CertificateException when it, or who certified it, is revoked */
         void requireNotRevoked(Revocations revocations) throws CertificateException {
             for (Link link : chain) {
@@ -115,7 +121,30 @@ final class PeerVerifier {
         if (leaf.getBasicConstraints() >= 0) {
             throw new CertificateException("Refused " + identity + ": an authority is no peer");
         }
-        return new Verified(identity, notBefore, notAfter, links(identity, path));
+        return new Verified(
+                identity, notBefore, notAfter, links(identity, path), rights(identity, path));
+    }
+
+    /** @throws CertificateException when a deputy has given more than it was given */
+    private static Rights rights(PeerIdentity identity, List<X509Certificate> path)
+            throws CertificateException {
+        if (!identity.role().equals(PeerIdentity.OPERATOR)) {
+            return Rights.NONE;
+        }
+        Rights claimed = CertifiedRights.of(path.getFirst());
+        for (X509Certificate issuer : path.subList(1, path.size())) {
+            Rights given = CertifiedRights.of(issuer);
+            if (!given.covers(claimed)) {
+                throw new CertificateException(
+                        "Refused "
+                                + identity
+                                + " as "
+                                + claimed.title()
+                                + ": the invitation was for "
+                                + given.title());
+            }
+        }
+        return claimed;
     }
 
     /** Before anything else is asked of them: those of a handshake of gRPC are parsed only then, at forty times their size. */

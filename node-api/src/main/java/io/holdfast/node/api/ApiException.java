@@ -8,6 +8,10 @@ import org.jspecify.annotations.Nullable;
  * message says what happened to which thing, and {@link #next()} what to do about it.
  */
 public final class ApiException extends RuntimeException {
+    private static final String FORBIDDEN = "forbidden";
+    private static final String WAITING = "awaits-approval";
+
+    private final String word;
     private final Kind kind;
     private final String next;
     private final @Nullable String epoch;
@@ -32,11 +36,44 @@ public final class ApiException extends RuntimeException {
             @Nullable String epoch,
             @Nullable String mode,
             @Nullable Throwable cause) {
-        super(message, cause);
-        this.kind = kind;
-        this.next = next;
-        this.epoch = epoch;
-        this.mode = mode;
+        this(new ErrorView(kind.word(), kind, message, next, epoch, mode), cause);
+    }
+
+    /** As it came over the wire. */
+    public ApiException(ErrorView view, @Nullable Throwable cause) {
+        super(view.message(), cause);
+        this.word = view.error();
+        this.kind = view.kind();
+        this.next = view.next();
+        this.epoch = view.epoch();
+        this.mode = view.mode();
+    }
+
+    /** REFUSED, for the caller's rights do not allow it. */
+    public static ApiException forbidden(String message, String next) {
+        return new ApiException(
+                new ErrorView(FORBIDDEN, Kind.REFUSED, message, next, null, null), null);
+    }
+
+    /** REFUSED for now: it is kept, and done when a second person approves it. */
+    public static ApiException waiting(String message, String next) {
+        return new ApiException(
+                new ErrorView(WAITING, Kind.REFUSED, message, next, null, null), null);
+    }
+
+    /** Whether the caller's rights do not allow it. */
+    public boolean isForbidden() {
+        return FORBIDDEN.equals(word);
+    }
+
+    /** Whether it waits for a second person. */
+    public boolean isWaiting() {
+        return WAITING.equals(word);
+    }
+
+    /** The HTTP status that carries it. */
+    public int httpStatus() {
+        return isForbidden() ? 403 : kind.httpStatus();
     }
 
     /** What the caller may conclude. */
@@ -101,6 +138,6 @@ public final class ApiException extends RuntimeException {
 
     /** As it goes over the wire. */
     public ErrorView view() {
-        return new ErrorView(kind.word(), kind, getMessage(), next, epoch, mode);
+        return new ErrorView(word, kind, getMessage(), next, epoch, mode);
     }
 }

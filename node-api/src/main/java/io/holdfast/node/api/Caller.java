@@ -1,5 +1,6 @@
 package io.holdfast.node.api;
 
+import io.holdfast.standard.Rights;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -13,9 +14,16 @@ import org.jspecify.annotations.Nullable;
  * @param forwardedBy the node that sent the request on, so it must not be sent on again; else absent
  * @param signed what the operator has signed; absent where an operator asked without a signature, or a
  *     node on its own behalf
+ * @param rights what an operator's certificate allows; a node has none
+ * @param from the address that the request came from, of a node where that sent it on; absent where it is not known
  */
 public record Caller(
-        String role, String id, @Nullable String forwardedBy, @Nullable Signed signed) {
+        String role,
+        String id,
+        @Nullable String forwardedBy,
+        @Nullable Signed signed,
+        Rights rights,
+        @Nullable String from) {
     /** Bound while {@link NodeApi} is called on behalf of a peer. */
     public static final ScopedValue<Caller> CURRENT = ScopedValue.newInstance();
 
@@ -25,9 +33,19 @@ public record Caller(
         UUID operation();
     }
 
-    /** Somebody who has signed nothing. */
+    /** Somebody who has signed nothing, and has no rights. */
     public Caller(String role, String id, @Nullable String forwardedBy) {
-        this(role, id, forwardedBy, null);
+        this(role, id, forwardedBy, null, Rights.NONE, null);
+    }
+
+    /** An operator who asks this node itself, and has signed nothing. */
+    public static Caller operator(String id, Rights rights, @Nullable String from) {
+        return new Caller("operator", id, null, null, rights, from);
+    }
+
+    /** The same, with a request that he has signed. */
+    public Caller with(Signed request) {
+        return new Caller(role, id, forwardedBy, request, rights, from);
     }
 
     /** The current caller. */

@@ -11,25 +11,7 @@ package io.holdfast.node.api;
  *
  * <p>Every method may throw {@link ApiException} and blocks until it has an answer; callers use a
  * thread of their own. Implementations are thread-safe.
+ *
+ * <p>It is put together from parts, each served by a class of its own: see {@link Apis}.
  */
-public interface NodeApi
-        extends ResourceApi,
-                LifetimeApi,
-                AlertApi,
-                CertificateApi,
-                JobApi,
-                PieceApi,
-                SiteApi,
-                StorageApi {
-    /** The cluster as this node sees it. */
-    @Route("GET /status")
-    StatusView status();
-
-    /** Whether this node is well; cheap, and answers in every mode. */
-    @Route(value = "GET /health", patience = Route.Patience.QUICK)
-    HealthView health();
-
-    /** What monitoring wants to know of this node. Answered here, from what it knows; cheap. */
-    @Route("GET /metrics")
-    MetricsView metrics();
-}
+public interface NodeApi extends CoreApi {}

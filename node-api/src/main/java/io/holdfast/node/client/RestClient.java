@@ -278,8 +278,7 @@ public final class RestClient {
     private ApiException error(HttpResponse<String> answer, boolean write) {
         try {
             ErrorView view = (ErrorView) ApiJson.read(answer.body(), ErrorView.class);
-            return new ApiException(
-                    view.kind(), view.message(), view.next(), view.epoch(), view.mode(), null);
+            return new ApiException(view, null);
         } catch (JsonProcessingException | RuntimeException e) {
             boolean certain = !write || answer.statusCode() < 500;
             return problem(

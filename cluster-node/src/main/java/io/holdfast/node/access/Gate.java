@@ -1,0 +1,35 @@
+package io.holdfast.node.access;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.Permission;
+import java.util.function.Supplier;
+
+/**
+ * The one place where a person's rights are checked. Administrators pass, and nodes, which the REST server has let in for
+ * their few calls; for everybody else the {@link Rules} decide. A call without a {@link Caller} is refused. Thread-safe.
+ */
+public final class Gate {
+    private static final Rules RULES = new Rules();
+
+    private Gate() {}
+
+    /** A node, as far as the current caller may use it. */
+    public static NodeApi before(NodeApi node, Supplier<ClusterState> record) {
+        return Apis.answering(call -> {
+            Caller caller =
+                    Caller.current()
+                            .orElseThrow(() ->
+                                    ApiException.forbidden(
+                                            "Refused " + call.route() + ": nobody is known to ask",
+                                            "Log in"));
+            if (caller.isNode() || caller.rights().isAdministrator()) {
+                return call.on(node);
+            }
+            return RULES.answer(call, new Reach(caller, Permission.ADMINISTER, record.get(), node));
+        });
+    }
+}

@@ -1,0 +1,8 @@
+/**
+ * Who may do what. Begin at {@link io.holdfast.node.access.Gate}, which every call passes; a new call gets its line in
+ * {@code Rules}, or is for administrators alone.
+ */
+@NullMarked
+package io.holdfast.node.access;
+
+import org.jspecify.annotations.NullMarked;

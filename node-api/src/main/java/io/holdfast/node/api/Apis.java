@@ -1,0 +1,87 @@
+package io.holdfast.node.api;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Makes a {@link NodeApi} of its parts, and puts something around every call of one. */
+public final class Apis {
+    private Apis() {}
+
+    /**
+     * One call of a method of {@link NodeApi}.
+     *
+     * @param argument its only one; null where it has none
+     */
+    public record Call(Method method, @Nullable Object argument) {
+        /** The method's name; no two have the same. */
+        public String name() {
+            return method.getName();
+        }
+
+        /** Its {@link Route}: {@code POST /backups}. */
+        public String route() {
+            return method.getAnnotation(Route.class).value();
+        }
+
+        /** Makes this call of whoever has the method, and throws what that throws. */
+        public Object on(Object part) {
+            try {
+                return method.getParameterCount() == 0
+                        ? method.invoke(part)
+                        : method.invoke(part, argument);
+            } catch (InvocationTargetException e) {
+                if (e.getCause() instanceof Error error) {
+                    throw error;
+                }
+                throw e.getCause() instanceof RuntimeException thrown
+                        ? thrown
+                        : new IllegalStateException(name(), e);
+            } catch (IllegalAccessException e) {
+                throw new IllegalStateException(name() + " is not public", e);
+            }
+        }
+    }
+
+    /** Has each call answered by the first part that has its method. Where none has it, the call is NOT_FOUND. */
+    public static NodeApi of(Object... parts) {
+        List<Object> all = List.of(parts);
+        return answering(call ->
+                call.on(
+                        all.stream()
+                                .filter(call.method().getDeclaringClass()::isInstance)
+                                .findFirst()
+                                .orElseThrow(() ->
+                                        new ApiException(
+                                                ApiException.Kind.NOT_FOUND,
+                                                "This node does not serve " + call.route(),
+                                                "Ask another node"))));
+    }
+
+    /** Has every call answered by one function. */
+    public static NodeApi answering(Function<Call, Object> answer) {
+        return (NodeApi)
+                Proxy.newProxyInstance(
+                        NodeApi.class.getClassLoader(),
+                        new Class<?>[] {NodeApi.class},
+                        (self, method, args) ->
+                                switch (method.getName()) {
+                                    case "hashCode" -> System.identityHashCode(self);
+                                    case "equals" ->
+                                            args[0] != null
+                                                    && Proxy.isProxyClass(args[0].getClass())
+                                                    && Proxy.getInvocationHandler(self)
+                                                            .equals(
+                                                                    Proxy.getInvocationHandler(
+                                                                            args[0]));
+                                    case "toString" -> "the API of a node";
+                                    default ->
+                                            answer.apply(
+                                                    new Call(
+                                                            method, args == null ? null : args[0]));
+                                });
+    }
+}
