@@ -13,6 +13,7 @@
     <!-- Annotation processors are not versioned by the BOM: these two are the platform's own. -->
     <micronaut.core.version>4.10.26</micronaut.core.version>
     <micronaut.openapi.version>6.20.0</micronaut.openapi.version>
+    <jte.version>3.2.5</jte.version>
   </properties>
 
   <dependencies>
@@ -27,6 +28,14 @@
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-jackson-databind</artifactId></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-management</artifactId></dependency>
     <dependency><groupId>io.micronaut.openapi</groupId><artifactId>micronaut-openapi-annotations</artifactId></dependency>
+    <dependency><groupId>io.micronaut.views</groupId><artifactId>micronaut-views-jte</artifactId><version>5.9.0</version></dependency>
+    <dependency><groupId>gg.jte</groupId><artifactId>jte</artifactId><version>${jte.version}</version></dependency>
+    <dependency><groupId>gg.jte</groupId><artifactId>jte-runtime</artifactId><version>${jte.version}</version></dependency>
+    <dependency><groupId>io.projectreactor</groupId><artifactId>reactor-core</artifactId></dependency>
+    <dependency><groupId>com.google.jimfs</groupId><artifactId>jimfs</artifactId><version>1.3.1</version></dependency>
+    <!-- Assets has these two versions in its paths. -->
+    <dependency><groupId>org.webjars.npm</groupId><artifactId>htmx.org</artifactId><version>2.0.4</version></dependency>
+    <dependency><groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId><version>1.6.30</version></dependency>
     <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-model</artifactId></dependency>
     <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-exposition-textformats</artifactId></dependency>
     <dependency><groupId>org.eclipse.angus</groupId><artifactId>angus-mail</artifactId></dependency>
@@ -41,6 +50,19 @@
 
   <build>
     <plugins>
+      <plugin>
+        <!-- The console's templates become Java, so the compiler checks them. -->
+        <groupId>gg.jte</groupId>
+        <artifactId>jte-maven-plugin</artifactId>
+        <version>${jte.version}</version>
+        <configuration>
+          <sourceDirectory>${project.basedir}/src/main/jte</sourceDirectory>
+          <contentType>Html</contentType>
+        </configuration>
+        <executions>
+          <execution><phase>generate-sources</phase><goals><goal>generate</goal></goals></execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>

@@ -16,7 +16,7 @@ image:
 service:
   type: ClusterIP # LoadBalancer, for anybody outside. TLS must pass untouched
   annotations: {}
-  ports: {rest: 8443, join: 8444, raft: 9871, site: 9872, catalog: 9873, storage: 6543, dr-storage: 3456}
+  ports: {rest: 8443, console: 8444, join: 8445, raft: 9871, site: 9872, catalog: 9873, storage: 6543, dr-storage: 3456}
 
 # Keys, record, catalog and every backup of the node. It outlives the release.
 volume:

@@ -19,7 +19,7 @@ record Topology(String profile, List<String> local, List<String> dr, List<String
             List.of("127.10.11.44", "127.10.11.46", "127.10.11.47");
     private static final List<String> DR_HOSTS = List.of("127.50.4.4", "127.50.4.5", "127.50.4.6");
     private static final List<String> WITNESS_HOSTS = List.of("127.90.0.9");
-    private static final int[] SERVER_PORTS = {8443, 8444, 9871, 9872, 9873};
+    private static final int[] SERVER_PORTS = {8443, 8444, 8445, 9871, 9872, 9873};
 
     /** The client that goes on at DR. */
     static final String CRITICAL = "crit";

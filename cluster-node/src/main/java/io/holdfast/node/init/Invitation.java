@@ -69,9 +69,9 @@ public record Invitation(
         more = Map.copyOf(more);
     }
 
-    /** Where a node lets newcomers in: one port above its REST API. */
+    /** Where a node lets newcomers in: two ports above its REST API. */
     public static Endpoint door(Endpoint rest) {
-        return Endpoint.of(rest.host(), rest.requirePort() + 1);
+        return Endpoint.of(rest.host(), rest.requirePort() + 2);
     }
 
     /** The packed agent of this installation; a checkout has none. */

@@ -19,6 +19,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
 /**
@@ -49,15 +50,21 @@ final class Connections
 
     @Override
     public NettyServerCustomizer specializeForChannel(Channel channel, ChannelRole role) {
+        return customizer(this, channel, role, this::bound);
+    }
+
+    /** Puts the {@link Door} before a listener, and has each connection bounded once its pipeline stands. */
+    static NettyServerCustomizer customizer(
+            NettyServerCustomizer all, Channel channel, ChannelRole role, Consumer<Channel> bound) {
         if (role == ChannelRole.LISTENER) {
             channel.pipeline().addFirst(new Door());
         }
         return role != ChannelRole.CONNECTION
-                ? this
+                ? all
                 : new NettyServerCustomizer() {
                     @Override
                     public void onInitialPipelineBuilt() {
-                        bound(channel);
+                        bound.accept(channel);
                     }
                 };
     }

@@ -56,7 +56,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one port of a node that talks to those without a certificate: HTTPS, four calls ({@code ROLES.md}). It is a server
+ * The port of a node for those who join, and have no certificate yet: HTTPS, four calls ({@code ROLES.md}). It is a server
  * of its own with one thread, so that the REST API shakes no stranger's hand, and a firewall can close this alone.
  *
  * <p>A connection carries one request, of {@value #MAX_WIRE_BYTES} bytes with its handshake, within {@value
@@ -150,7 +150,7 @@ public final class JoinDoor implements AutoCloseable {
                             + at.getHostString()
                             + ":"
                             + at.getPort()
-                            + ", one port above the REST API: "
+                            + ", two ports above the REST API: "
                             + bound.cause().getMessage()
                             + ". Stop what holds the port",
                     bound.cause());

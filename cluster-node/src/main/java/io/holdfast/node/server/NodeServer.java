@@ -21,6 +21,7 @@ import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.OwnStore;
 import io.holdfast.node.config.RoleFile;
+import io.holdfast.node.console.Sessions;
 import io.holdfast.node.jobs.JobJournal;
 import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.jobs.Protector;
@@ -547,6 +548,11 @@ final class NodeServer implements AutoCloseable {
         own(RestServer.start(config, tls, gated, alarms));
         if (site != Site.WITNESS) {
             own(JoinDoor.open(config, tls, Invitations.of(config, tls, api, alarms, clock)));
+            Sessions sessions = _ -> Optional.empty();
+            events.to(
+                    own(
+                            new NodeConsole(
+                                    config, mbrFile.current().name(), tls, api, sessions, clock)));
         }
         own(rehearsals);
     }

@@ -187,7 +187,7 @@ final class Targets {
                 "db1.example.org");
         Token token =
                 Token.parse(
-                        "holdfast1.agent." + "A".repeat(64) + "@backup1.example:8444,[::1]:8444");
+                        "holdfast1.agent." + "A".repeat(64) + "@backup1.example:8445,[::1]:8445");
         SecureRandom chance = new SecureRandom();
         text("token", Token::parse, token.print());
         text("parcel", token::open, token.seal(Json.of("keys"), chance));

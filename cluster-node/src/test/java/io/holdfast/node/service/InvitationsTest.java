@@ -77,7 +77,7 @@ class InvitationsTest {
                     () -> now);
 
     private Token token(UUID id) {
-        return Token.create("agent", id, tls.root(), List.of(Endpoint.of("l1", 8444)), random);
+        return Token.create("agent", id, tls.root(), List.of(Endpoint.of("l1", 8445)), random);
     }
 
     private Knock knock(Token with) {

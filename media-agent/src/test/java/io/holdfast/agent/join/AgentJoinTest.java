@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** What needs no cluster. */
 class AgentJoinTest {
     private static String listen(String dialled, String door) {
-        return AgentJoin.listen(Endpoint.of(dialled, 3456), Endpoint.of(door, 8444)).host();
+        return AgentJoin.listen(Endpoint.of(dialled, 3456), Endpoint.of(door, 8445)).host();
     }
 
     @Test

@@ -1,0 +1,16 @@
+package io.holdfast.node.console;
+
+import io.holdfast.node.api.Caller;
+import java.nio.file.Path;
+
+/** Somebody who is signed in. Thread-safe. */
+public interface Person {
+    /** Name and rights, as the person's certificate has them. */
+    Caller caller();
+
+    /** The {@code context.json} of the person's operator folder, which is in memory while the session lasts. */
+    Path context();
+
+    /** The secret that each form of this session sends back; the same at every node. */
+    String csrf();
+}

@@ -1,0 +1,88 @@
+package io.holdfast.node.console;
+
+import com.google.common.base.Throwables;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.standard.FormatException;
+import io.micronaut.core.convert.exceptions.ConversionErrorException;
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.HttpStatus;
+import io.micronaut.http.annotation.Error;
+import io.micronaut.http.exceptions.HttpException;
+import io.micronaut.http.exceptions.HttpStatusException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The page for whatever another page has thrown. */
+@Pages
+public class Problems {
+    private static final Logger LOG = LoggerFactory.getLogger(Problems.class);
+
+    /**
+     * What it says.
+     *
+     * @param framed whether menu and site line can be shown around it
+     */
+    public record Shown(String title, String what, String next, boolean framed) {}
+
+    /** The first words about a request that has no result: what is certainly not done, and what may be, stay apart. */
+    public static String title(ApiException e) {
+        return switch (e.kind()) {
+            case NOT_FOUND -> "That is not here";
+            case UNKNOWN -> "It is not known whether that was done";
+            case UNAVAILABLE -> "That is not possible right now";
+            case FAILED -> "That has failed";
+            default -> "Refused: nothing was done";
+        };
+    }
+
+    @Error(global = true)
+    HttpResponse<?> thrown(HttpRequest<?> request, Throwable thrown) {
+        Visit visit = Entrance.visit(request).orElse(null);
+        if (visit == null) {
+            return HttpResponse.badRequest();
+        }
+        for (Throwable cause : Throwables.getCausalChain(thrown)) {
+            if (cause instanceof ApiException e) {
+                return visit.problem(
+                        HttpStatus.valueOf(e.kind().httpStatus()),
+                        title(e),
+                        e.getMessage(),
+                        e.next());
+            }
+            if (cause instanceof FormatException || cause instanceof HttpException) {
+                return visit.problem(
+                        cause instanceof HttpStatusException e
+                                ? e.getStatus()
+                                : HttpStatus.BAD_REQUEST,
+                        "That is not understood",
+                        String.valueOf(cause.getMessage()),
+                        "Go back and correct it.");
+            }
+            if (cause instanceof ConversionErrorException) {
+                return missing(request);
+            }
+        }
+        // Strangers write nothing into the log.
+        (visit.isSignedIn() ? LOG.atError() : LOG.atDebug())
+                .setCause(thrown)
+                .log("Page {} has failed", request.getUri().getRawPath());
+        return visit.problem(
+                HttpStatus.INTERNAL_SERVER_ERROR,
+                "This page has failed",
+                "This is a bug in Holdfast. What you asked for may have been done.",
+                "The log of node " + visit.place().node() + " has the details.");
+    }
+
+    @Error(global = true, status = HttpStatus.NOT_FOUND)
+    HttpResponse<?> missing(HttpRequest<?> request) {
+        return Entrance.visit(request)
+                .<HttpResponse<?>>map(visit ->
+                        visit.problem(
+                                HttpStatus.NOT_FOUND,
+                                "That is not here",
+                                "Nothing has the address " + request.getPath() + ".",
+                                "It may have been removed, or have expired."))
+                .orElse(HttpResponse.badRequest());
+    }
+}

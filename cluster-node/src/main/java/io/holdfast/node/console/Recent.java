@@ -1,0 +1,110 @@
+package io.holdfast.node.console;
+
+import com.google.common.cache.CacheBuilder;
+import io.holdfast.node.api.ApiException;
+import jakarta.inject.Singleton;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers that are slow to get, kept for each person, so that a page opens at once also while it would have to wait for a
+ * dead site. One question of a kind is under way at a time, and none is asked unless a page wants it. Thread-safe.
+ */
+@Singleton
+final class Recent {
+    /** An answer that is so much older than wanted is not shown any more. */
+    static final Duration USELESS = Duration.ofMinutes(1);
+
+    private static final Duration FIRST = Duration.ofSeconds(15);
+    private static final int MOST = 256;
+
+    private record Key(String person, String question) {}
+
+    private final InstantSource clock;
+    private final Map<Key, Slot> slots =
+            CacheBuilder.newBuilder()
+                    .maximumSize(MOST)
+                    .expireAfterAccess(Duration.ofMinutes(10))
+                    .softValues()
+                    .<Key, Slot>build()
+                    .asMap();
+
+    Recent(InstantSource clock) {
+        this.clock = clock;
+    }
+
+    /**
+     * An answer that is no older than {@code fresh}, or the last one where a new one takes longer than {@code patience}.
+     *
+     * @param question names what {@code ask} asks, and so its type
+     * @throws ApiException as {@code ask} does; UNAVAILABLE while there is no answer yet
+     */
+    @SuppressWarnings("unchecked")
+    <T> Aged<T> get(
+            String person, String question, Duration fresh, Duration patience, Supplier<T> ask) {
+        Slot slot = slots.computeIfAbsent(new Key(person, question), _ -> new Slot());
+        Aged<?> last = slot.last;
+        if (last != null && isYounger(last, fresh)) {
+            return (Aged<T>) last;
+        }
+        Aged<?> usable = last != null && isYounger(last, fresh.plus(USELESS)) ? last : null;
+        try {
+            return (Aged<T>)
+                    slot.ask(ask)
+                            .get(
+                                    (usable == null ? FIRST : patience).toMillis(),
+                                    TimeUnit.MILLISECONDS);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof RuntimeException cause
+                    ? cause
+                    : new IllegalStateException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (TimeoutException e) {
+            if (last != null) {
+                return (Aged<T>) last;
+            }
+        }
+        throw new ApiException(
+                ApiException.Kind.UNAVAILABLE,
+                "The cluster has not answered yet.",
+                "Ask again in a moment.");
+    }
+
+    private boolean isYounger(Aged<?> answer, Duration than) {
+        return Duration.between(answer.at(), clock.instant()).abs().compareTo(than) < 0;
+    }
+
+    /** A person has changed something, and expects to see it. */
+    void forget(String person) {
+        slots.keySet().removeIf(key -> key.person().equals(person));
+    }
+
+    private final class Slot {
+        volatile @Nullable Aged<?> last;
+        private @Nullable CompletableFuture<Aged<?>> asked;
+
+        synchronized CompletableFuture<Aged<?>> ask(Supplier<?> question) {
+            if (asked == null || asked.isDone()) {
+                Instant at = clock.instant();
+                asked =
+                        CompletableFuture.supplyAsync(
+                                () -> {
+                                    Aged<?> answer = new Aged<Object>(question.get(), at);
+                                    last = answer;
+                                    return answer;
+                                },
+                                Thread::startVirtualThread);
+            }
+            return asked;
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package io.holdfast.node.server;
+
+import io.holdfast.agent.Listening;
+import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.console.Changes;
+import io.holdfast.node.console.ConsoleCertificate;
+import io.holdfast.node.console.ConsoleServer;
+import io.holdfast.node.console.Place;
+import io.holdfast.replication.raft.RaftEvents;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.RecordEvent;
+import io.holdfast.standard.Endpoint;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The console of a node. It starts beside the node's work: a site that comes up does not wait for its pages, nor end without them. */
+final class NodeConsole implements RaftEvents, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeConsole.class);
+
+    private final Changes changes = new Changes();
+    private final CompletableFuture<Optional<ConsoleServer>> server;
+
+    /** @param beans as {@link ConsoleServer#start} wants them, but for those that follow from the configuration */
+    NodeConsole(NodeConfig config, String cluster, TlsMaterial tls, Object... beans) {
+        server =
+                CompletableFuture.supplyAsync(
+                        () -> start(config, cluster, tls, beans),
+                        Thread.ofPlatform().name("console-start")::start);
+    }
+
+    private Optional<ConsoleServer> start(
+            NodeConfig config, String cluster, TlsMaterial tls, Object... more) {
+        Endpoint rest = config.listen().at(config.listen().rest());
+        try {
+            Endpoint bound = Endpoint.of(Listening.host(rest.host()), rest.requirePort());
+            Endpoint own =
+                    InetAddress.getByName(bound.host()).isAnyLocalAddress()
+                            ? Endpoint.of("127.0.0.1", rest.requirePort())
+                            : bound;
+            List<Object> beans = new ArrayList<>(List.of(more));
+            beans.add(changes);
+            beans.add(new Place(cluster, config.node(), config.site().word(), own));
+            beans.add(
+                    ConsoleCertificate.of(
+                            config.file().resolveSibling("console"), tls, LOG::error));
+            ConsoleServer started = ConsoleServer.start(Place.console(bound), beans.toArray());
+            LOG.info("The console is at https://{}", Place.console(rest));
+            return Optional.of(started);
+        } catch (IOException | RuntimeException e) {
+            LOG.error("This node goes on without a console", e);
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public void changed(
+            UUID lineage, ClusterState state, long timeMicros, List<RecordEvent> events) {
+        changes.tell();
+    }
+
+    @Override
+    public void leaderChanged(UUID lineage, Optional<String> nodeId, long term) {
+        changes.tell();
+    }
+
+    @Override
+    public void close() {
+        server.join().ifPresent(ConsoleServer::close);
+    }
+}

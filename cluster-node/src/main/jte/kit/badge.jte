@@ -1,0 +1,3 @@
+@param String tone
+@param String word
+<span class="badge ${tone}">@template.kit.tone(tone)${word}</span>
