@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.chunk.ClientKeys;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
@@ -11,6 +12,7 @@ import io.holdfast.node.recordfile.RecordPlan.Change;
 import io.holdfast.node.recordfile.RecordPlan.Verb;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -70,6 +72,11 @@ final class ApplyCommand extends ApiCommand {
             paramLabel = "FILE",
             description = "For new clients, where this operator has no share of the data key.")
     private @Nullable Path passphraseFile;
+
+    @Option(
+            names = "--invite",
+            description = "Print lines to paste for new clients, in the place of folders.")
+    private boolean invite;
 
     @Mixin private Confirmation confirmation = new Confirmation();
 
@@ -161,7 +168,8 @@ final class ApplyCommand extends ApiCommand {
                                 + ++done
                                 + " of "
                                 + clients.size());
-                Enrolment.Enrolled enrolled = enrol(cluster, client.resource().toResource(), keys);
+                Enrolment.Enrolled enrolled =
+                        enrol(cluster, client.resource().toResource(), keys, progress);
                 saved.add(enrolled.stored());
                 folders.addAll(enrolled.folders());
             }
@@ -180,7 +188,8 @@ final class ApplyCommand extends ApiCommand {
                 .toList();
     }
 
-    private Enrolment.Enrolled enrol(ClusterClient cluster, Resource client, List<Resource> keys)
+    private Enrolment.Enrolled enrol(
+            ClusterClient cluster, Resource client, List<Resource> keys, Output.Progress progress)
             throws IOException {
         String wanted = ClientResource.of(client).domainKey();
         Resource key =
@@ -192,11 +201,17 @@ final class ApplyCommand extends ApiCommand {
                                         ExitCode.FAILED,
                                         "There is no domain key " + wanted + ".",
                                         "Name one that there is in the client's domainKey."));
-        return Enrolment.enrol(
-                cluster,
-                clusterDir,
-                ResourceView.of(client, 0),
-                Enrolment.firstKeys(cluster, client, key, passphraseFile));
+        ResourceView added = ResourceView.of(client, 0);
+        ClientKeys first = Enrolment.firstKeys(cluster, client, key, passphraseFile);
+        if (!invite) {
+            return Enrolment.enrol(cluster, clusterDir, added, first);
+        }
+        Saved<Inviting.Agents> invited =
+                new Inviting(cluster, new Validity())
+                        .agents(added, first, List.of(Site.LOCAL, Site.DR));
+        // At once: no token can be shown again, and the next client may fail.
+        progress.note(invited.result().text());
+        return new Enrolment.Enrolled(invited.with(invited.result().client()), List.of());
     }
 
     // ---------------------------------------------------------------- text

@@ -94,7 +94,11 @@ final class CertificatesCommand extends ApiCommand {
             CertificateAuthority issuer = members.open(context.clusterDir());
             Duration life = Duration.ofDays(days);
             TlsMaterial own = TlsMaterial.load(context.identity());
-            own.renew(issuer.renew(own.chain().get(0), life));
+            if (Hosted.isCurrent()) {
+                output.note("Your own certificate belongs to your account, and stays as it is.");
+            } else {
+                own.renew(issuer.renew(own.chain().get(0), life));
+            }
             try (ClusterClient cluster = ClusterClient.open(context, output::note)) {
                 return renew(cluster, output, issuer, life, own);
             }
@@ -132,8 +136,10 @@ final class CertificatesCommand extends ApiCommand {
                     new ArrayList<>(
                             cluster.write(api ->
                                     api.renewCertificates(new CertificateApi.Renewals(chains))));
-            renewed.add(own.identity().subject());
-            record(cluster, own);
+            if (!Hosted.isCurrent()) {
+                renewed.add(own.identity().subject());
+                record(cluster, own);
+            }
             List<String> missing =
                     before.stream()
                             .filter(c -> c.until() == null && c.identity().startsWith("node/"))

@@ -86,6 +86,7 @@ final class ClusterClient implements AutoCloseable {
     private OperatorContext context;
     private final TlsMaterial tls;
     private final HttpClient pool;
+    private final long answerBytes = Hosted.isCurrent() ? Hosted.ANSWER_BYTES : Long.MAX_VALUE;
     private final Consumer<String> notes;
 
     ClusterClient(OperatorContext context, TlsMaterial tls, Consumer<String> notes) {
@@ -247,7 +248,7 @@ final class ClusterClient implements AutoCloseable {
     }
 
     private RestClient client(OperatorContext.Node node) {
-        return RestClient.of(pool, new TlsIdentity(tls), node.rest());
+        return RestClient.of(pool, new TlsIdentity(tls), node.rest()).reading(answerBytes);
     }
 
     private Seen ask(OperatorContext.Node node) {

@@ -166,7 +166,11 @@ public final class HoldfastCommand implements Runnable {
             PrintWriter err,
             Supplier<Optional<Terminal>> terminal,
             String... args) {
-        CommandLine line = line(terminal, args.length == 0 ? "" : args[0]);
+        return run(line(terminal, args.length == 0 ? "" : args[0]), out, err, args);
+    }
+
+    /** The same in a tree of commands that the caller has made. */
+    static int run(CommandLine line, PrintWriter out, PrintWriter err, String... args) {
         line.registerConverter(UUID.class, HoldfastCommand::uuid);
         line.setOut(out).setErr(err).setCaseInsensitiveEnumValuesAllowed(true);
         boolean json = Arrays.asList(args).contains("--json");
@@ -189,7 +193,7 @@ public final class HoldfastCommand implements Runnable {
      * @param asked the one command that is needed whole; of the others only the name and what it does. To build
      *     all of them takes longer than most commands do
      */
-    private static CommandLine line(Supplier<Optional<Terminal>> terminal, String asked) {
+    static CommandLine line(Supplier<Optional<Terminal>> terminal, String asked) {
         CommandLine line = new CommandLine(new HoldfastCommand(terminal));
         List<Object> commands = new ArrayList<>(COMMANDS);
         for (CommandContribution contribution : ServiceLoader.load(CommandContribution.class)) {

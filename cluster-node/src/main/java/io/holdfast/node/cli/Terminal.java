@@ -12,9 +12,12 @@ interface Terminal {
     /** The same, not shown; the caller wipes it. */
     char @Nullable [] readPassword(String prompt);
 
-    /** The terminal of this process, when a person can be asked at it. */
+    /** The terminal of this process, when a person can be asked at it; never a server's. */
     @SuppressWarnings("SystemConsoleNull") // JDK 25 answers null again when there is no terminal.
     static Optional<Terminal> find() {
+        if (Hosted.isCurrent()) {
+            return Optional.of(Hosted.terminal());
+        }
         Console console = System.console();
         return console != null && console.isTerminal()
                 ? Optional.of(new OfProcess(console))

@@ -48,8 +48,10 @@ public final class RestClient {
     private final HttpClient http;
     private final Identity identity;
     private final Endpoint node;
+    private final long answerBytes;
 
-    private RestClient(HttpClient http, Identity identity, Endpoint node) {
+    private RestClient(HttpClient http, Identity identity, Endpoint node, long answerBytes) {
+        this.answerBytes = answerBytes;
         this.http = http;
         this.identity = identity;
         this.node = node;
@@ -63,7 +65,12 @@ public final class RestClient {
      * @param pool connects with this identity's certificate, and trusts the cluster's nodes alone
      */
     public static RestClient of(HttpClient pool, Identity identity, Endpoint node) {
-        return new RestClient(pool, identity, node);
+        return new RestClient(pool, identity, node, Long.MAX_VALUE);
+    }
+
+    /** The same, for which an answer of more bytes is as one that did not come. */
+    public RestClient reading(long mostBytes) {
+        return new RestClient(http, identity, node, mostBytes);
     }
 
     /** The node that is asked. */
@@ -207,7 +214,10 @@ public final class RestClient {
 
     private HttpResponse<String> send(HttpRequest request, boolean write) {
         try {
-            return http.send(request, HttpResponse.BodyHandlers.ofString());
+            return http.send(
+                    request,
+                    HttpResponse.BodyHandlers.limiting(
+                            HttpResponse.BodyHandlers.ofString(), answerBytes));
         } catch (ConnectException | HttpConnectTimeoutException e) {
             String why = e.getMessage() == null ? "connection refused" : e.getMessage();
             throw problem(

@@ -1,0 +1,152 @@
+package io.holdfast.node.cli;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * An {@link Offer} with what a person has filled in. Whatever the values are, they stay values: of the options only those
+ * of its inputs are given, and a file is given by its content, never by its name. Immutable.
+ */
+public final class Invocation {
+    private static final Pattern PLAIN = Pattern.compile("[\\w@%+=:,./-]+");
+
+    /** One option or parameter; a flag has no value. */
+    private record Given(Input input, String value) {}
+
+    private final Offer offer;
+    private final List<Given> given = new ArrayList<>();
+    private final Map<String, String> files = new HashMap<>();
+
+    /**
+     * Takes the values that the offer has inputs for.
+     *
+     * @param values by {@link Input#key}. An empty one is not given, but where it takes a field away: {@link Offer#edits}
+     */
+    public Invocation(Offer offer, Map<String, String> values) {
+        this.offer = offer;
+        for (Input input : offer.inputs()) {
+            String value = values.get(input.key());
+            if (value != null) {
+                words(input, value).forEach(word -> given.add(new Given(input, word)));
+            }
+        }
+    }
+
+    /**
+     * The same by the command's words, as in {@code client add}.
+     *
+     * @throws IllegalArgumentException when it is not offered, or has no input for one of the values
+     */
+    public static Invocation of(String words, Map<String, String> values) {
+        Offer offer =
+                Offer.find(words)
+                        .orElseThrow(() -> new IllegalArgumentException("Not offered: " + words));
+        if (!offer.inputs().stream().map(Input::key).toList().containsAll(values.keySet())) {
+            throw new IllegalArgumentException(words + " does not take all of " + values.keySet());
+        }
+        return new Invocation(offer, values);
+    }
+
+    private List<String> words(Input input, String value) {
+        if (value.isBlank()) {
+            boolean takesAway =
+                    offer.edits()
+                            && offer.kind().orElseThrow().fields().stream()
+                                    .anyMatch(f -> f.option().equals(input.option()));
+            return takesAway ? List.of("") : List.of();
+        }
+        return switch (input.form()) {
+            case TEXT, TRUTH -> List.of(value);
+            case LINES -> value.lines().filter(line -> !line.isBlank()).toList();
+            case FLAG -> value.equals("true") ? List.of("") : List.of();
+            case SECRET, FILE -> {
+                String name =
+                        (input.option().isEmpty() ? "file" : "")
+                                + input.key().replace("-file", "")
+                                + ".txt";
+                files.put(name, value);
+                yield List.of(name);
+            }
+        };
+    }
+
+    /** Of which command it is. */
+    public Offer offer() {
+        return offer;
+    }
+
+    /** The inputs that it must have and lacks. */
+    public List<Input> missing() {
+        return offer.inputs().stream()
+                .filter(i -> i.required() && given.stream().noneMatch(g -> g.input().equals(i)))
+                .toList();
+    }
+
+    /** What does the same in a shell. It has no secret: those stand in the files that it names. */
+    public String line() {
+        return "holdfast "
+                + arguments(List.of(), true).stream()
+                        .map(Invocation::quoted)
+                        .collect(Collectors.joining(" "));
+    }
+
+    /** One word of a POSIX shell. */
+    public static String quoted(String word) {
+        return PLAIN.matcher(word).matches()
+                ? word
+                : "'" + Text.harmless(word).replace("'", "'\\''") + "'";
+    }
+
+    /** The contents of the files that it names. */
+    Map<String, String> files() {
+        return Map.copyOf(files);
+    }
+
+    /** The keys of the inputs that are given. */
+    Set<String> keys() {
+        return given.stream().map(g -> g.input().key()).collect(Collectors.toSet());
+    }
+
+    /**
+     * The words after {@code holdfast}.
+     *
+     * @param more options of whoever runs it
+     * @param typed as a person would type them, to a command that reads {@code @FILE}
+     */
+    List<String> arguments(List<String> more, boolean typed) {
+        List<String> parameters = new ArrayList<>();
+        List<String> options = new ArrayList<>(more);
+        for (Given one : given) {
+            String option = one.input().option();
+            String value = one.value();
+            if (option.isEmpty()) {
+                parameters.add(typed && value.startsWith("@") ? "@" + value : value);
+            } else if (one.input().form() == Input.Form.FLAG) {
+                options.add(option);
+            } else if (typed && !value.startsWith("-") && !value.startsWith("@")) {
+                options.addAll(List.of(option, value));
+            } else {
+                options.add(option + "=" + value);
+            }
+        }
+        if (offer.has("--invite")) {
+            options.add("--invite"); // folders would be written where nobody can fetch them
+        }
+        List<String> all = new ArrayList<>(List.of(offer.words().split(" ", -1)));
+        if (parameters.isEmpty()
+                || (typed && parameters.stream().noneMatch(p -> p.startsWith("-")))) {
+            all.addAll(parameters);
+            all.addAll(options);
+        } else {
+            all.addAll(options);
+            all.add("--");
+            all.addAll(parameters);
+        }
+        return all;
+    }
+}
