@@ -1,8 +1,11 @@
 package io.holdfast.node.console;
 
 import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.Route;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.init.OperatorContext;
@@ -10,14 +13,10 @@ import io.holdfast.node.rest.TlsIdentity;
 import io.micronaut.views.jte.HtmlJteViewsRenderer;
 import jakarta.inject.Singleton;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.net.http.HttpClient;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /** What all visits share. Thread-safe. */
 @Singleton
@@ -34,31 +33,29 @@ record Desk(
      *
      * @param from the browser's address
      */
-    NodeApi as(Person person, String from) {
-        return (NodeApi)
-                Proxy.newProxyInstance(
-                        NodeApi.class.getClassLoader(),
-                        new Class<?>[] {NodeApi.class},
-                        (_, method, args) -> {
-                            try {
-                                return ScopedValue.where(Caller.CURRENT, person.caller())
-                                        .call(() -> call(person, method, args));
-                            } catch (InvocationTargetException e) {
-                                throw Objects.requireNonNull(e.getCause());
-                            }
-                        });
+    NodeApi as(Person person, Origin from) {
+        return Apis.answering(call ->
+                from.during(() ->
+                        ScopedValue.where(Caller.CURRENT, person.caller())
+                                .call(() -> send(person, call))));
     }
 
-    private Object call(Person person, Method method, Object @Nullable [] args)
-            throws IOException, ReflectiveOperationException {
-        Route route = method.getAnnotation(Route.class);
-        if (route == null || route.value().startsWith("GET ")) {
-            return method.invoke(node, args);
+    private Object send(Person person, Apis.Call call) {
+        if (Objects.requireNonNull(call.method().getAnnotation(Route.class))
+                .value()
+                .startsWith("GET ")) {
+            return call.on(node);
         }
-        TlsMaterial tls = TlsMaterial.load(OperatorContext.read(person.context()).identity());
-        try (HttpClient pool = TlsIdentity.pool(tls)) {
-            return method.invoke(
-                    RestClient.of(pool, new TlsIdentity(tls), place.rest()).api(), args);
+        try {
+            TlsMaterial tls = TlsMaterial.load(OperatorContext.read(person.context()).identity());
+            try (HttpClient pool = TlsIdentity.pool(tls)) {
+                return call.on(RestClient.of(pool, new TlsIdentity(tls), place.rest()).api());
+            }
+        } catch (IOException e) {
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE,
+                    "Your key cannot be used: " + e.getMessage(),
+                    "Sign in again.");
         }
     }
 }

@@ -29,14 +29,16 @@ class FramePages {
     /** Open, for a stream cannot be sent to another page: it ends instead. */
     @Open
     @Get(value = "/events", produces = MediaType.TEXT_EVENT_STREAM)
-    Flux<Event<String>> events(Visit visit) {
-        return visit.isSignedIn()
-                ? changes.stream()
-                        .startWith("open")
-                        .onBackpressureLatest()
-                        .take(STREAM)
-                        .map(Event::of)
-                : Flux.empty();
+    HttpResponse<Flux<Event<String>>> events(Visit visit) {
+        Flux<Event<String>> events =
+                visit.isSignedIn()
+                        ? changes.stream()
+                                .startWith("open")
+                                .onBackpressureLatest()
+                                .take(STREAM)
+                                .map(Event::of)
+                        : Flux.empty();
+        return HttpResponse.ok(events).contentType(MediaType.TEXT_EVENT_STREAM_TYPE);
     }
 
     /** The frame alone, for pages that have nothing else that is live. */

@@ -2,7 +2,9 @@ package io.holdfast.node.console;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.standard.Rights;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
@@ -133,6 +135,11 @@ public final class Visit {
         return person().caller().id();
     }
 
+    /** What the person may do: a page offers nothing else. The node checks it all the same. */
+    public Rights rights() {
+        return person().caller().rights();
+    }
+
     /** What each form sends back in its field {@code csrf}. */
     public String csrf() {
         return person.map(Person::csrf).orElse("");
@@ -140,7 +147,7 @@ public final class Visit {
 
     /** This node, asked as the person. May be used by other threads, and after the answer. */
     public NodeApi api() {
-        return desk.as(person(), from());
+        return desk.as(person(), Origin.of(request.getRemoteAddress()));
     }
 
     /** The cluster as this node sees it; the same all through a page. */
