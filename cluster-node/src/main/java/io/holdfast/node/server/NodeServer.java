@@ -552,7 +552,7 @@ final class NodeServer implements AutoCloseable {
             events.to(
                     own(
                             new NodeConsole(
-                                    config, mbrFile.current().name(), tls, api, sessions, clock)));
+                                    config, mbrFile.current().name(), tls, gated, sessions, clock)));
         }
         own(rehearsals);
     }
