@@ -62,6 +62,7 @@ class LayeringTest {
                     "rehearsal",
                     "alerts",
                     "recovery",
+                    "audit",
                     "service",
                     "access",
                     "server");

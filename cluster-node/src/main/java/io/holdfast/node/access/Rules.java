@@ -26,6 +26,7 @@ final class Rules {
     Rules() {
         cluster();
         clients();
+        whole(Permission.AUDIT, "audit", "auditPart", "verifyAudit");
     }
 
     private void cluster() {

@@ -47,7 +47,8 @@ record Notice(String kind, String subject, String what, String next) {
                     .thenComparing(Notice::key);
 
     /** What one node alone knows. It tells that itself, whether it leads or not. */
-    private static final Set<String> OWN = Set.of(NO_LEADER, ALARM, "index", "stuck");
+    private static final Set<String> OWN =
+            Set.of(NO_LEADER, ALARM, "audit-not-kept", "index", "stuck");
 
     private static final int MOST_CHARS = 500;
     private static final Pattern LINK = Pattern.compile("(?i):(?=//)|(?<=\\bwww)\\.");

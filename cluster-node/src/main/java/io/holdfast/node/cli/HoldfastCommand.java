@@ -66,6 +66,7 @@ public final class HoldfastCommand implements Runnable {
                     InvitationCommand.class,
                     KeyCommand.class,
                     CertificatesCommand.class,
+                    AuditCommand.class,
                     ReplicationCommand.class,
                     BackupCommand.class,
                     JobsCommand.class,

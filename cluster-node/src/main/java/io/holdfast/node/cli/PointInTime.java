@@ -53,6 +53,14 @@ final class PointInTime {
         }
     }
 
+    /** The same, but a day means its beginning. */
+    static Instant parseStart(String text, Instant now, ZoneId zone) {
+        Instant time = parse(text, now, zone);
+        return text.endsWith("day") || text.length() == 10
+                ? LocalDate.ofInstant(time, zone).atStartOfDay(zone).toInstant()
+                : time;
+    }
+
     private static Instant endOf(LocalDate day, ZoneId zone) {
         return day.plusDays(1).atStartOfDay(zone).toInstant().minusNanos(1000);
     }

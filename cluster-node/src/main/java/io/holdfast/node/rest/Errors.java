@@ -1,7 +1,9 @@
 package io.holdfast.node.rest;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Audit;
 import io.holdfast.node.api.ErrorView;
+import io.holdfast.standard.Deed;
 import io.holdfast.standard.FormatException;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
@@ -37,10 +39,24 @@ final class Errors {
     static final class OfForbidden implements ExceptionHandler<Forbidden, HttpResponse<ErrorView>> {
         private static final Logger LOG = LoggerFactory.getLogger(OfForbidden.class);
 
+        private final Audit audit;
+
+        OfForbidden(Audit audit) {
+            this.audit = audit;
+        }
+
         @Override
         @SuppressWarnings("rawtypes") // Micronaut's interface is so
         public HttpResponse<ErrorView> handle(HttpRequest request, Forbidden exception) {
             LOG.warn("{} from {}", exception.getMessage(), request.getRemoteAddress());
+            audit.note(
+                    new Deed(
+                            PeerFilter.name(request),
+                            "call API",
+                            request.getMethodName() + " " + request.getPath(),
+                            Deed.Result.REFUSED,
+                            String.valueOf(exception.getMessage())),
+                    Calls.origin(request));
             return HttpResponse.<ErrorView>status(HttpStatus.FORBIDDEN).body(exception.view());
         }
     }

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 @ServerFilter(ServerFilter.MATCH_ALL_PATTERN)
 final class PeerFilter {
     private static final String CALLER = "holdfast.caller";
+    private static final String PEER = "holdfast.peer";
     private static final String CONTEXT = "Use the operator context that init wrote (--context).";
     private static final byte[] NOTHING = {};
 
@@ -48,6 +49,13 @@ final class PeerFilter {
                 .orElseThrow(() -> new IllegalStateException("request passed without an identity"));
     }
 
+    /** Whose certificate a request came with, also one that did not pass. */
+    static String name(HttpRequest<?> request) {
+        return request.getAttribute(PEER, PeerIdentity.class)
+                .map(p -> p.role().equals(PeerIdentity.OPERATOR) ? p.id() : p.role() + " " + p.id())
+                .orElse("(nobody)");
+    }
+
     @RequestFilter
     @ExecuteOn(TaskExecutors.BLOCKING)
     void check(HttpRequest<?> request, @Body byte @Nullable [] body) {
@@ -61,6 +69,7 @@ final class PeerFilter {
                             .orElseThrow(
                                     () -> new CertificateException("no client certificate came"));
             peer = PeerIdentity.from(certificate);
+            request.setAttribute(PEER, peer);
             tls.revocations().check(certificate);
             rights = CertifiedRights.of(certificate);
         } catch (CertificateException e) {

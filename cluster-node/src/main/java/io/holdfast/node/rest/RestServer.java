@@ -4,6 +4,7 @@ import io.holdfast.agent.Alarms;
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.Audit;
 import io.holdfast.node.api.CoreApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.config.NodeConfig;
@@ -62,9 +63,11 @@ public final class RestServer implements AutoCloseable {
      *
      * @param tls of role {@code node}
      * @param alarms told of requests that no honest program makes
+     * @param audit told of requests that are refused before they become a call
      * @throws IOException when the port is taken or the host is not an address of this machine
      */
-    public static RestServer start(NodeConfig config, TlsMaterial tls, NodeApi api, Alarms alarms)
+    public static RestServer start(
+            NodeConfig config, TlsMaterial tls, NodeApi api, Alarms alarms, Audit audit)
             throws IOException {
         return start(
                 Listening.host(config.listen().host()),
@@ -72,24 +75,39 @@ public final class RestServer implements AutoCloseable {
                 tls,
                 api,
                 alarms,
+                audit,
                 InstantSource.system());
     }
 
     /** Starts the server at a host and a port, 0 for any free one. */
     public static RestServer start(String host, int port, TlsMaterial tls, CoreApi api)
             throws IOException {
-        return start(host, port, tls, api, (who, kind, what) -> {}, InstantSource.system());
+        return start(
+                host,
+                port,
+                tls,
+                api,
+                (who, kind, what) -> {},
+                (deed, origin) -> {},
+                InstantSource.system());
     }
 
     /** The same; {@code clock} judges when operators signed. */
-    static RestServer start(
-            String host, int port, TlsMaterial tls, CoreApi api, Alarms alarms, InstantSource clock)
+    public static RestServer start(
+            String host,
+            int port,
+            TlsMaterial tls,
+            CoreApi api,
+            Alarms alarms,
+            Audit audit,
+            InstantSource clock)
             throws IOException {
         ApplicationContext context =
                 ApplicationContext.builder()
                         .deduceEnvironment(false)
                         .banner(false)
-                        .singletons(Apis.of(api), tls, alarms, new SignatureCheck(tls, clock))
+                        .singletons(
+                                Apis.of(api), tls, alarms, audit, new SignatureCheck(tls, clock))
                         .properties(
                                 Map.ofEntries(
                                         Map.entry(ENABLED, true),

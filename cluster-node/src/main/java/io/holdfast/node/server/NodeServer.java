@@ -16,6 +16,10 @@ import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.access.Gate;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.audit.Audited;
+import io.holdfast.node.audit.AuditedReception;
+import io.holdfast.node.audit.Clerk;
+import io.holdfast.node.audit.Spool;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
@@ -89,6 +93,7 @@ import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -413,6 +418,17 @@ final class NodeServer implements AutoCloseable {
                 new Acknowledgements(
                         new LeaderView(log, controller, clock), config.replication().degrade());
         services.overdueWhile(acks::isOverdue);
+        var pool = TlsIdentity.pool(tls);
+        Function<Endpoint, NodeApi> nodes =
+                endpoint -> RestClient.of(pool, new TlsIdentity(tls), endpoint).api();
+        Path auditFolder = config.data().resolve("audit");
+        Spool audit = own(new Spool(auditFolder, config.node(), clock, controller.tempo()::stir));
+        Clerk clerk =
+                new Clerk(
+                        auditFolder,
+                        audit,
+                        new NodeFellows(config.node(), log, controller, watch, nodes),
+                        clock);
         Attention attention =
                 new Attention(
                         config.node(),
@@ -428,6 +444,7 @@ final class NodeServer implements AutoCloseable {
                                 Stream.of(
                                                 pump.facts().stream(),
                                                 garbage.facts().stream(),
+                                                clerk.facts(),
                                                 copying.get().stream(),
                                                 folder.stream()
                                                         .map(s -> DataServers.index(config, s)))
@@ -484,7 +501,7 @@ final class NodeServer implements AutoCloseable {
         metrics.tells(certificates::known);
         SiteRoster roster = new SiteRoster(raft, log, watch, controller::state);
         services.removesSites(roster::finishRemoval);
-        var pool = TlsIdentity.pool(tls);
+
         NodeService api =
                 new NodeService(
                         config.node(),
@@ -502,7 +519,7 @@ final class NodeServer implements AutoCloseable {
                         roster,
                         alerts,
                         certificates,
-                        endpoint -> RestClient.of(pool, new TlsIdentity(tls), endpoint).api(),
+                        nodes,
                         clock,
                         new SecureRandom());
         scheduler.startsWith(api::startScheduled);
@@ -543,16 +560,32 @@ final class NodeServer implements AutoCloseable {
         own(alerts).start(controller, attention);
         care.ifPresent(StoreCare::start);
         certificates.start(controller.tempo());
+        own(clerk).start(controller.tempo());
         List<Object> parts = new ArrayList<>(List.of(api));
-        NodeApi gated = Gate.before(Apis.of(parts.toArray()), log::state);
-        own(RestServer.start(config, tls, gated, alarms));
+        parts.add(clerk.api());
+        NodeApi gated =
+                Audited.around(
+                        Gate.before(Apis.of(parts.toArray()), log::state), audit, log::state);
+        own(RestServer.start(config, tls, gated, alarms, audit));
         if (site != Site.WITNESS) {
-            own(JoinDoor.open(config, tls, Invitations.of(config, tls, api, alarms, clock)));
+            own(
+                    JoinDoor.open(
+                            config,
+                            tls,
+                            new AuditedReception(
+                                    Invitations.of(config, tls, api, alarms, clock),
+                                    audit,
+                                    log::state)));
             Sessions sessions = _ -> Optional.empty();
             events.to(
                     own(
                             new NodeConsole(
-                                    config, mbrFile.current().name(), tls, gated, sessions, clock)));
+                                    config,
+                                    mbrFile.current().name(),
+                                    tls,
+                                    gated,
+                                    sessions,
+                                    clock)));
         }
         own(rehearsals);
     }

@@ -176,6 +176,9 @@ public final class Needs {
         /** A store whose copy of the record is not written. */
         record RecordNotCopied(String node, String why) implements Fact {}
 
+        /** A node that cannot keep the audit log. */
+        record AuditNotKept(String node, String why) implements Fact {}
+
         /**
          * A node that did not answer when it was asked last.
          *
@@ -324,7 +327,8 @@ public final class Needs {
                                         "catalog",
                                         f.what(),
                                         "holdfast storage list"));
-                case Fact.RecordNotCopied f -> needs.add(notCopied(f));
+                case Fact.RecordNotCopied f -> needs.add(RecordNeeds.notCopied(f));
+                case Fact.AuditNotKept f -> needs.add(RecordNeeds.auditNotKept(f));
                 case Fact.Silent f -> silent(f, nowMicros).ifPresent(needs::add);
                 case Fact.Unanswered f -> unanswered(f, nowMicros).ifPresent(needs::add);
                 case Fact.NotShipped f -> notShipped(f, nowMicros).ifPresent(needs::add);
@@ -492,15 +496,6 @@ public final class Needs {
                                 + (f.pieces() == 1 ? " backup has" : " backups have")
                                 + " not reached the other site, though its nodes answer",
                         "holdfast storage list"));
-    }
-
-    private static Need notCopied(Fact.RecordNotCopied f) {
-
-        return new Need(
-                "record-not-copied",
-                f.node(),
-                "Node " + f.node() + " cannot copy the record into its store: " + f.why(),
-                "holdfast node show " + f.node());
     }
 
     private static Need collectionFailed(Fact.CollectionFailed f) {

@@ -42,15 +42,18 @@ import io.holdfast.replication.state.Entry;
 import io.holdfast.replication.state.ReturnReport;
 import io.holdfast.replication.state.Tail;
 import io.holdfast.replication.state.UnknownVersionException;
+import io.holdfast.standard.AuditEntry;
 import io.holdfast.standard.CatalogRecordFormat;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.CronSchedule;
+import io.holdfast.standard.Deed;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.NotedDeed;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.ResourceFormat;
 import io.holdfast.standard.Retention;
@@ -140,6 +143,41 @@ final class Targets {
                                 "c2xvdA==")
                         .toJson();
         text("mbr", MbrFormat::parseUnverified, mbr, mbr + MbrFormat.keysLine(keys));
+        NotedDeed noted =
+                new NotedDeed(
+                        "l1",
+                        "r",
+                        1,
+                        Instant.EPOCH,
+                        "::1",
+                        "",
+                        1,
+                        new Deed("ada", "log in", "", Deed.Result.DONE, ""));
+        text(
+                "noted-deed",
+                text -> {
+                    AuditEntry entry =
+                            new AuditEntry(
+                                    1,
+                                    AuditEntry.START,
+                                    Instant.EPOCH,
+                                    "1.local",
+                                    "",
+                                    NotedDeed.parse(text));
+                    require(
+                            AuditEntry.read(entry.line()).equals(Optional.of(entry)),
+                            "entered, and not read back");
+                },
+                noted.line());
+        String link =
+                new AuditEntry(1, AuditEntry.START, Instant.EPOCH, "1.local", "", noted).line();
+        text(
+                "audit-entry",
+                text ->
+                        require(
+                                AuditEntry.read(text).isPresent() == text.equals(link),
+                                "changed, and taken"),
+                link);
         text("mbr-keys", text -> MbrKeys.of(Json.parse(text)), keys.print());
         RecordCopy copy =
                 new RecordCopy(

@@ -58,6 +58,7 @@ class ConnectionsTest {
                         node,
                         new FakeNodeApi("l1", "ACTIVE", true),
                         (subject, kind, _) -> alarms.add(kind + " " + subject),
+                        (_, _) -> {},
                         InstantSource.system())) {
             for (int i = 0; i < Connections.MAX_OF_PEER; i++) {
                 open.add(connect(ada, server.port()));

@@ -57,6 +57,7 @@ class RestTest {
                         PKI.of("node", "l1"),
                         NODE,
                         (subject, kind, message) -> ALARMS.add(kind + " " + subject),
+                        (_, _) -> {},
                         InstantSource.system());
         operator = client(PKI.of("operator", "ada"));
     }

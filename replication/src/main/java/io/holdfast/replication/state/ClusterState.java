@@ -350,6 +350,11 @@ public final class ClusterState {
         return s.site.epochs;
     }
 
+    /** The audit log's newest entries, and what proves the older ones. */
+    public AuditChain auditChain() {
+        return s.journal.chain;
+    }
+
     /** The audit records that are kept, oldest first. */
     public List<AuditRecord> audit() {
         return s.journal.audit.values().toList();
@@ -480,6 +485,7 @@ public final class ClusterState {
                             Command.AbandonSite _,
                             Command.SetAutoFailover _,
                             Command.SetAckPolicy _,
+                            Command.DeedsNoted _,
                             Command.AuditNote _ ->
                             false;
                 };

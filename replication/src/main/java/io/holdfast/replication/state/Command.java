@@ -11,6 +11,7 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Mbr;
+import io.holdfast.standard.NotedDeed;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.util.List;
@@ -189,6 +190,33 @@ public sealed interface Command {
 
     /** Somebody did something that is kept for the auditor. */
     record AuditNote(String who, String what, String subject) implements Command {}
+
+    /**
+     * Deeds enter the {@link AuditChain}, but for those that have before. The first of these commands begins the chain.
+     *
+     * @param node that hands them in
+     * @param deeds at most {@link #MAX_DEEDS}
+     * @param carried whether they are of a chain that a fork left behind; otherwise they must be this node's own
+     */
+    record DeedsNoted(String node, List<NotedDeed> deeds, boolean carried) implements Command {
+        /** Copies and checks the list. */
+        public DeedsNoted {
+            deeds = List.copyOf(deeds);
+            if (deeds.size() > MAX_DEEDS
+                    || node.isEmpty()
+                    || node.length() > 100
+                    || !(carried || deeds.stream().map(NotedDeed::node).allMatch(node::equals))) {
+                throw new FormatException(
+                        "list of deeds",
+                        deeds.size() + " of node " + node,
+                        0,
+                        "at most " + MAX_DEEDS + ", and the node's own");
+            }
+        }
+    }
+
+    /** Deeds in one {@link DeedsNoted}: the longest ones fit into a request of 1 MiB. */
+    int MAX_DEEDS = 64;
 
     /**
      * A seed of a new lineage follows. Begins again when a seed was not finished.

@@ -21,7 +21,7 @@ import java.util.UUID;
  * <p>Each change that the returned site acknowledged beyond the fork stands in the report once: those
  * of resources under their resource, those of jobs under their job, notes of the audit as they are.
  * What a lineage writes about itself is not carried over: how replication stood, what was protected,
- * who was suspended, drains.
+ * who was suspended, drains. Deeds of the {@link AuditChain} are carried over by the nodes that have them.
  *
  * <p>The log may have been purged up to some entry beyond the fork. Therefore a resource stands in the
  * report also when only its end differs from the base, without the entries that changed it.
@@ -335,6 +335,7 @@ public final class Divergence {
                     Command.GcBegin _,
                     Command.GcEnd _,
                     Command.AlertTold _,
+                    Command.DeedsNoted _,
                     Command.ProtectedMark _,
                     Command.ReplStateChange _,
                     Command.EpochChange _,

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.modeswitch.Profile;
+import io.holdfast.standard.NotedDeed;
 import io.holdfast.standard.Site;
 import java.util.Map;
 import java.util.Optional;
@@ -74,6 +75,11 @@ final class EntryCodec {
                             .setWho(c.who())
                             .setWhat(c.what())
                             .setSubject(c.subject());
+            case Command.DeedsNoted c ->
+                    b.getDeedsNotedBuilder()
+                            .setNode(c.node())
+                            .setCarried(c.carried())
+                            .addAllDeeds(c.deeds().stream().map(NotedDeed::line).toList());
             case Command.SeedBegin c ->
                     b.getSeedBeginBuilder()
                             .setSeed(Codec.uuid(c.seed()))
@@ -269,6 +275,13 @@ final class EntryCodec {
                             e.getAuditNote().getWho(),
                             e.getAuditNote().getWhat(),
                             e.getAuditNote().getSubject());
+            case DEEDS_NOTED ->
+                    new Command.DeedsNoted(
+                            e.getDeedsNoted().getNode(),
+                            e.getDeedsNoted().getDeedsList().stream()
+                                    .map(NotedDeed::parse)
+                                    .toList(),
+                            e.getDeedsNoted().getCarried());
             case SEED_BEGIN ->
                     new Command.SeedBegin(
                             Codec.uuid(e.getSeedBegin().getSeed()),

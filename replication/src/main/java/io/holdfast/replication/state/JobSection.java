@@ -144,6 +144,9 @@ final class JobSection extends Section {
         JobRecord ended = old.ended(c, now);
         put(ended);
         backed(ended);
+        if (ended.kind().equals("restore")) {
+            all.journal.restoreEnded(ended, now);
+        }
         return new Done(0);
     }
 

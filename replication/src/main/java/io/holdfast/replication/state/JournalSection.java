@@ -4,7 +4,10 @@ import static io.holdfast.replication.state.Codec.audit;
 
 import io.holdfast.replication.proto.cluster.v1.State;
 import io.holdfast.replication.state.Reply.Done;
+import io.holdfast.standard.AuditEntry;
+import io.holdfast.standard.Deed;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.NotedDeed;
 import java.util.UUID;
 
 /** What was done: the audit log, and the replies to the newest operations, for whoever asks again. */
@@ -13,6 +16,7 @@ final class JournalSection extends Section {
     PersistentMap<Long, AuditRecord> audit = PersistentMap.empty();
 
     long auditDropped;
+    AuditChain chain = AuditChain.EMPTY;
     PersistentMap<UUID, Remembered> operations = PersistentMap.empty();
     PersistentMap<Ordered, UUID> operationOrder = PersistentMap.empty();
 
@@ -35,12 +39,14 @@ final class JournalSection extends Section {
     /** All but the operations, of which there are many. */
     @Override
     void write(State.Builder b) {
+        chain.write(b);
         b.setAuditDropped(auditDropped);
         audit.values().forEach(a -> b.addAudit(audit(a)));
     }
 
     @Override
     void read(State p) {
+        chain = AuditChain.read(p);
         auditDropped = p.getAuditDropped();
         if (auditDropped < 0 || auditDropped > Long.MAX_VALUE / 2) {
             throw new FormatException(
@@ -58,6 +64,64 @@ final class JournalSection extends Section {
         if (audit.size() > ClusterState.MAX_AUDIT) {
             audit = audit.without(audit.iterator().next().getKey());
             auditDropped++;
+        }
+        return new Done(0);
+    }
+
+    /** A note of what no request of a person stands for: it enters the chain, too, once that has begun. */
+    void event(String action, AuditRecord record) {
+        add(record);
+        if (chain.size() > 0) {
+            chain(action, record, record.timeMicros());
+        }
+    }
+
+    /** Who asked for a restore is in the chain with its job; this adds how it ended. Its message may name files. */
+    void restoreEnded(JobRecord job, long now) {
+        if (chain.size() > 0) {
+            String client =
+                    all.resources
+                            .byId
+                            .get(job.client())
+                            .map(c -> c.resource().name())
+                            .orElse(job.client().toString());
+            Deed deed =
+                    new Deed(
+                            "system",
+                            "end restore",
+                            client,
+                            job.state().isComplete() ? Deed.Result.DONE : Deed.Result.FAILED,
+                            "job "
+                                    + job.id()
+                                    + "; "
+                                    + job.state()
+                                    + "; "
+                                    + job.totals().files()
+                                    + " files");
+            chain = chain.with(deed, now, now, all.site.epoch);
+        }
+    }
+
+    private void chain(String action, AuditRecord note, long now) {
+        Deed deed = new Deed(note.who(), action, note.subject(), Deed.Result.DONE, note.what());
+        chain = chain.with(deed, note.timeMicros(), now, all.site.epoch);
+    }
+
+    Reply enter(Command.DeedsNoted c, long now) {
+        if (all.site.draining != null) {
+            return refused(
+                    Reply.Code.DRAINING,
+                    "Deeds wait while a switchover is under way.",
+                    "They enter after it.");
+        }
+        if (chain.size() == 0) {
+            for (AuditRecord earlier :
+                    audit.values().skip(Math.max(0, audit.size() - AuditEntry.PART)).toList()) {
+                chain("earlier note", earlier, now);
+            }
+        }
+        for (NotedDeed deed : c.deeds()) {
+            chain = chain.with(deed, c.carried() ? c.node() : "", now, all.site.epoch);
         }
         return new Done(0);
     }

@@ -349,7 +349,8 @@ final class LifetimeSection extends Section {
             }
         }
         if (count > 0) {
-            note(
+            event(
+                    "end pieces",
                     now,
                     c.who(),
                     "expired "
@@ -403,7 +404,7 @@ final class LifetimeSection extends Section {
         }
         holds = holds.without(c.hold());
         endings = endings.without(c.hold());
-        note(now, c.who(), "released a hold: " + c.reason(), named(hold.get()));
+        event("end hold", now, c.who(), "released a hold: " + c.reason(), named(hold.get()));
         return new Done(0);
     }
 

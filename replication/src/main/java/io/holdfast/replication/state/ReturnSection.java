@@ -129,7 +129,8 @@ final class ReturnSection extends Section {
         }
         next.add(report);
         reports = List.copyOf(next);
-        note(
+        event(
+                "report return",
                 now,
                 "system",
                 "site "

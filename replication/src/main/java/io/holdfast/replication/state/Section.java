@@ -39,7 +39,12 @@ abstract class Section implements Cloneable {
         return new Refused(code, message, next, all.site.epoch);
     }
 
-    /** For the audit log. */
+    /** A note of what may happen without anybody's request, and so enters the {@link AuditChain} from here. */
+    final void event(String action, long now, String who, String what, String subject) {
+        all.journal.event(action, new AuditRecord(now, all.site.epoch, who, what, subject));
+    }
+
+    /** A note for the nodes' logs. The request behind it is in the audit log. */
     final void note(long now, String who, String what, String subject) {
         all.journal.add(new AuditRecord(now, all.site.epoch, who, what, subject));
     }

@@ -120,6 +120,7 @@ final class Sections {
             case Command.SetAckPolicy c -> site.setAckPolicy(c, now);
             case Command.AuditNote c ->
                     journal.add(new AuditRecord(now, site.epoch, c.who(), c.what(), c.subject()));
+            case Command.DeedsNoted c -> journal.enter(c, now);
             case Command.SeedBegin c -> seeds.begin(c);
             case Command.SeedChunk c -> seeds.chunk(c);
             case Command.SeedEnd c -> seeds.end(c, now, index, known);

@@ -194,7 +194,12 @@ final class SiteSection extends Section {
         boolean heard = repl.mode() == ReplState.Mode.SYNC || repl.mode() == ReplState.Mode.CATCHUP;
         if (lost != null && heard) {
             abandoned = null;
-            note(now, "system", "the abandoned site is there again", lost.site().word());
+            event(
+                    "take site back",
+                    now,
+                    "system",
+                    "the abandoned site is there again",
+                    lost.site().word());
         }
         return new Done(0);
     }
@@ -271,7 +276,12 @@ final class SiteSection extends Section {
         if (old != null) {
             mbr = old.with(c.epoch(), c.lineage());
         }
-        note(now, c.operator(), "epoch " + c.epoch() + ": " + c.reason(), c.lineage().toString());
+        String what = "epoch " + c.epoch() + ": " + c.reason();
+        if (completes) {
+            note(now, c.operator(), what, c.lineage().toString());
+        } else {
+            event("begin epoch", now, c.operator(), what, c.lineage().toString());
+        }
     }
 
     Reply switchPrepare(Command.SwitchPrepare c, long now) {

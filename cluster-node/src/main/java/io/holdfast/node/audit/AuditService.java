@@ -1,0 +1,282 @@
+package io.holdfast.node.audit;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.AuditApi;
+import io.holdfast.node.api.AuditView;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.Moment;
+import io.holdfast.replication.state.AuditChain;
+import io.holdfast.standard.AuditEntry;
+import io.holdfast.standard.Deed;
+import io.holdfast.standard.NotedDeed;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** Answers from this node's record and archive. It shows no entry that the record does not prove. Thread-safe. */
+final class AuditService implements AuditApi {
+    private static final int PARTS_A_CALL = 20;
+    private static final int MOST_PROBLEMS = 20;
+
+    private final Clerk clerk;
+    private final Archive archive;
+    private final Spool spool;
+    private final Fellows fellows;
+
+    /** One reading of the whole archive at a time. */
+    private final Object reading = new Object();
+
+    AuditService(Clerk clerk, Archive archive, Spool spool, Fellows fellows) {
+        this.clerk = clerk;
+        this.archive = archive;
+        this.spool = spool;
+        this.fellows = fellows;
+    }
+
+    @Override
+    public AuditPage audit(AuditFilter filter) {
+        Predicate<AuditView> fits = fits(filter);
+        List<NotedDeed> spooled =
+                spool.all(); // first: what enters meanwhile is then in one of the two
+        AuditChain chain = fellows.state().auditChain();
+        int limit = Math.clamp(filter.limit(), 1, AuditFilter.MOST);
+        long next =
+                filter.before() == null
+                        ? chain.size() + 1
+                        : Math.clamp(filter.before(), 1, chain.size() + 1);
+        List<AuditView> found = new ArrayList<>();
+        List<String> problems = new ArrayList<>();
+        for (int parts = 0; next > 1 && found.size() < limit && parts < PARTS_A_CALL; parts++) {
+            long part = AuditEntry.partOf(next - 1);
+            long first = part * AuditEntry.PART + 1;
+            try {
+                List<String> lines = proved(chain, part);
+                while (next > first && found.size() < limit) {
+                    AuditEntry entry =
+                            AuditEntry.read(lines.get((int) (--next - first))).orElseThrow();
+                    Optional.of(AuditView.of(entry.number(), entry.noted(), entry.carriedBy()))
+                            .filter(fits)
+                            .ifPresent(found::add);
+                    if (filter.since() != null
+                            && Moment.isToCome(
+                                    filter.since(),
+                                    ChronoUnit.MICROS.between(Instant.EPOCH, entry.entered()))) {
+                        next = 1; // nothing enters before it is done
+                    }
+                }
+            } catch (ApiException e) {
+                problems.add(e.getMessage());
+                next = first;
+            }
+        }
+        List<NotedDeed> waiting = spooled.stream().filter(n -> !chain.has(n, false)).toList();
+        clerk.problem()
+                .ifPresent(why ->
+                        problems.add(
+                                "Node " + fellows.self() + " cannot keep the audit log: " + why));
+        Optional.of(clerk.holdUp())
+                .filter(why -> !why.isEmpty() && !waiting.isEmpty())
+                .ifPresent(problems::add);
+        return new AuditPage(
+                fellows.self(),
+                chain.size(),
+                chain.head(),
+                found,
+                next > 1 ? next : null,
+                waiting.size(),
+                waiting.reversed().stream()
+                        .map(n -> AuditView.of(0, n, ""))
+                        .filter(fits)
+                        .limit(filter.before() == null ? limit : 0)
+                        .toList(),
+                problems);
+    }
+
+    private static Predicate<AuditView> fits(AuditFilter filter) {
+        String result = filter.result() == null ? null : Deed.Result.ofWord(filter.result()).word();
+        String text = Objects.requireNonNullElse(filter.text(), "").toLowerCase(Locale.ROOT);
+        long since = Objects.requireNonNullElse(filter.since(), 0L);
+        return e ->
+                (filter.who() == null || e.who().equals(filter.who()))
+                        && (result == null || e.result().equals(result))
+                        && e.time().micros() >= since
+                        && String.join(
+                                        " ",
+                                        e.who(),
+                                        e.action(),
+                                        e.subject(),
+                                        e.detail(),
+                                        e.from(),
+                                        e.said())
+                                .toLowerCase(Locale.ROOT)
+                                .contains(text);
+    }
+
+    @Override
+    public List<String> auditPart(long part) {
+        AuditChain chain = fellows.state().auditChain();
+        if (part < 0 || part > chain.newestPart()) {
+            throw new ApiException(
+                    ApiException.Kind.NOT_FOUND,
+                    "The audit log has no part "
+                            + part
+                            + " at node "
+                            + fellows.self()
+                            + ": it has "
+                            + chain.size()
+                            + " entries",
+                    "See: holdfast audit list");
+        }
+        return proved(chain, part);
+    }
+
+    private List<String> proved(AuditChain chain, long part) {
+        List<String> inRecord = chain.lines(part);
+        return inRecord.isEmpty() ? onDisk(chain, part) : inRecord;
+    }
+
+    private List<String> onDisk(AuditChain chain, long part) {
+        String flaw;
+        try {
+            List<String> all = archive.read(part);
+            // The newest file may have grown since.
+            List<String> lines =
+                    part < chain.newestPart()
+                            ? all
+                            : all.stream().limit(chain.size() - part * AuditEntry.PART).toList();
+            flaw = chain.flaw(part, lines).orElse("");
+            if (flaw.isEmpty()) {
+                return lines;
+            }
+        } catch (IOException e) {
+            flaw = e.toString();
+        }
+        clerk.suspect(part);
+        throw new ApiException(
+                ApiException.Kind.UNAVAILABLE,
+                "In " + archive.file(part) + " of node " + fellows.self() + ", " + flaw,
+                "The node fetches that file again, if another one has it; see: holdfast audit verify");
+    }
+
+    @Override
+    public List<AuditProof> verifyAudit() {
+        List<AuditProof> proofs = new ArrayList<>(List.of(own()));
+        if (Caller.current().map(Caller::forwardedBy).isEmpty()) {
+            fellows.others().forEach(node -> proofs.add(of(node)));
+        }
+        return proofs;
+    }
+
+    private AuditProof own() {
+        List<String> problems = new ArrayList<>();
+        AuditChain chain = fellows.state().auditChain();
+        try {
+            chain = clerk.file();
+        } catch (IOException e) {
+            problems.add("Node " + fellows.self() + " cannot write its copy: " + e);
+        }
+        chain.lacking()
+                .forEach((node, count) ->
+                        problems.add(
+                                count
+                                        + " deeds of node "
+                                        + node
+                                        + " have not entered, though later ones have: a failover left them behind. They enter when a node that has them returns"));
+        int bad = 0;
+        synchronized (reading) {
+            for (long part = 0; part <= chain.newestPart(); part++) {
+                try {
+                    var _ = onDisk(chain, part);
+                } catch (ApiException e) {
+                    clerk.mend(part);
+                    if (++bad <= MOST_PROBLEMS) {
+                        problems.add(e.getMessage());
+                    }
+                }
+            }
+        }
+        if (bad > MOST_PROBLEMS) {
+            problems.add(
+                    (bad - MOST_PROBLEMS)
+                            + " more files of node "
+                            + fellows.self()
+                            + " are damaged or missing");
+        }
+        return new AuditProof(fellows.self(), true, chain.size(), chain.head(), problems);
+    }
+
+    /** What another node finds, and whether its record has the same chain as this one's. */
+    private AuditProof of(String node) {
+        String why = "it does not answer";
+        try {
+            if (fellows.isThere(node)) {
+                AuditProof proof = fellows.ask(node).verifyAudit().getFirst();
+                AuditChain chain = fellows.state().auditChain();
+                long common = Math.min(chain.size(), proof.size());
+                long part = AuditEntry.partOf(common);
+                List<String> problems = new ArrayList<>(proof.problems());
+                if (common > 0
+                        && !(common == proof.size()
+                                ? has(proved(chain, part), proof.head())
+                                : has(fellows.ask(node).auditPart(part), chain.head()))) {
+                    problems.add(
+                            "Nodes "
+                                    + node
+                                    + " and "
+                                    + fellows.self()
+                                    + " have different chains at entry "
+                                    + common
+                                    + ": one has not reconciled after a failover, or its record was changed");
+                }
+                return new AuditProof(node, true, proof.size(), proof.head(), problems);
+            }
+        } catch (ApiException e) {
+            why = e.getMessage();
+        }
+        return new AuditProof(
+                node,
+                false,
+                0,
+                "",
+                List.of("The copy of node " + node + " was not checked: " + why));
+    }
+
+    private static boolean has(List<String> lines, String hash) {
+        return lines.stream().map(AuditEntry::hashOf).anyMatch(hash::equals);
+    }
+
+    @Override
+    public AuditSize enterDeeds(NotedDeeds deeds) {
+        Caller node =
+                Caller.current()
+                        .filter(Caller::isNode)
+                        .orElseThrow(() ->
+                                new ApiException(
+                                        ApiException.Kind.REFUSED,
+                                        "Refused: only nodes write into the audit log",
+                                        "See: holdfast audit --help"));
+        try {
+            clerk.enter(
+                    node.id(),
+                    deeds.lines().stream()
+                            .map(line -> NotedDeed.parse(String.valueOf(line)))
+                            .toList(),
+                    deeds.carried());
+        } catch (IOException e) {
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE,
+                    "Node "
+                            + fellows.self()
+                            + ", which leads, cannot write its copy of the audit log: "
+                            + e,
+                    "See: holdfast status");
+        }
+        return new AuditSize(fellows.state().auditChain().size());
+    }
+}

@@ -1,0 +1,63 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.node.api.AuditApi;
+import io.holdfast.node.api.NodeApi;
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.annotation.Body;
+import io.micronaut.http.annotation.Controller;
+import io.micronaut.http.annotation.Get;
+import io.micronaut.http.annotation.Post;
+import io.micronaut.http.annotation.QueryValue;
+import io.micronaut.scheduling.TaskExecutors;
+import io.micronaut.scheduling.annotation.ExecuteOn;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Who did what. */
+@Controller("/api/v1/audit")
+@ExecuteOn(TaskExecutors.BLOCKING)
+class AuditController {
+    private final NodeApi api;
+
+    AuditController(NodeApi api) {
+        this.api = api;
+    }
+
+    /** Entries of the audit log, newest first. */
+    @NodesToo("learns whether another node's program knows the audit log")
+    @Get
+    AuditApi.AuditPage audit(
+            HttpRequest<?> request,
+            @QueryValue @Nullable String who,
+            @QueryValue @Nullable String text,
+            @QueryValue @Nullable String result,
+            @QueryValue @Nullable Long since,
+            @QueryValue @Nullable Long before,
+            @QueryValue(defaultValue = "50") int limit) {
+        return Calls.as(
+                request,
+                () -> api.audit(new AuditApi.AuditFilter(who, text, result, since, before, limit)));
+    }
+
+    /** The lines of one part of the log, as they are hashed. Part 0 has entries 1 to 500. */
+    @NodesToo("fetches what its own copy lacks")
+    @Get("/parts/{part}")
+    List<String> auditPart(HttpRequest<?> request, long part) {
+        return Calls.as(request, () -> api.auditPart(part));
+    }
+
+    /** Has every node compare its copy with the record. */
+    @NodesToo("asks the other nodes for an operator")
+    @Get("/proofs")
+    List<AuditApi.AuditProof> verifyAudit(HttpRequest<?> request) {
+        return Calls.as(request, api::verifyAudit);
+    }
+
+    /** For nodes alone: enters what the asking node has noted. */
+    @NodesToo("hands the leader what it has noted")
+    @Post("/deeds")
+    AuditApi.AuditSize enterDeeds(HttpRequest<?> request, @Body AuditApi.NotedDeeds body) {
+        Calls.required("lines", body.lines());
+        return Calls.as(request, () -> api.enterDeeds(body));
+    }
+}

@@ -1,0 +1,229 @@
+package io.holdfast.replication.state;
+
+import io.holdfast.replication.proto.cluster.v1.State;
+import io.holdfast.standard.AuditEntry;
+import io.holdfast.standard.Deed;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.NotedDeed;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import java.util.stream.StreamSupport;
+
+/**
+ * What the record has of the audit log: the entries of its two newest parts, and of each full part the hash that it ends with,
+ * which proves the files that nodes keep. Immutable; grows by one hash for {@link AuditEntry#PART} entries.
+ */
+public final class AuditChain {
+    /** Before the first entry. */
+    public static final AuditChain EMPTY =
+            new AuditChain(0, PersistentMap.empty(), PersistentMap.empty(), PersistentMap.empty());
+
+    /** Of so many runs of nodes it is known what has entered; of a forgotten one a deed could enter twice. */
+    private static final int MOST_SOURCES = 1_000;
+
+    /** Carried deeds are counted apart, so that no node can take the place of what another has yet to say. */
+    private static final String CARRIED = "carried ";
+
+    private final long size;
+    private final PersistentMap<Long, String> lines;
+    private final PersistentMap<Long, String> seals;
+    private final PersistentMap<String, Serials> sources;
+
+    private AuditChain(
+            long size,
+            PersistentMap<Long, String> lines,
+            PersistentMap<Long, String> seals,
+            PersistentMap<String, Serials> sources) {
+        this.size = size;
+        this.lines = lines;
+        this.seals = seals;
+        this.sources = sources;
+    }
+
+    /** How many entries there have ever been: the number of the newest. */
+    public long size() {
+        return size;
+    }
+
+    /** The hash of the newest entry. */
+    public String head() {
+        return lines.get(size).map(AuditEntry::hashOf).orElse(AuditEntry.START);
+    }
+
+    /** The part of the newest entry; -1 before the first. */
+    public long newestPart() {
+        return AuditEntry.partOf(size);
+    }
+
+    /** The hash that a part ends with, so far. */
+    public String seal(long part) {
+        return part < 0 ? AuditEntry.START : seals.get(part).orElseGet(this::head);
+    }
+
+    /** The lines of one of the two newest parts; of another, none. */
+    public List<String> lines(long part) {
+        return LongStream.rangeClosed(1, AuditEntry.PART)
+                .boxed()
+                .flatMap(i -> lines.get(part * AuditEntry.PART + i).stream())
+                .toList();
+    }
+
+    /** Why these lines are not all of this part, and nothing else; empty when they are. */
+    public Optional<String> flaw(long part, List<String> found) {
+        long number = part * AuditEntry.PART;
+        long last = Math.min(size, number + AuditEntry.PART);
+        String previous = seal(part - 1);
+        for (String line : found) {
+            Optional<String> flaw = AuditEntry.flaw(line, ++number, previous);
+            if (flaw.isPresent()) {
+                return flaw;
+            }
+            previous = AuditEntry.hashOf(line);
+        }
+        if (number < last) {
+            return Optional.of("entries " + (number + 1) + " to " + last + " are missing");
+        }
+        return previous.equals(seal(part))
+                ? Optional.empty()
+                : Optional.of(
+                        "entries "
+                                + (part * AuditEntry.PART + 1)
+                                + " to "
+                                + number
+                                + " are not those that the record proves");
+    }
+
+    /** Whether a deed has entered: from its own node, or, if {@code carried}, in any way. */
+    public boolean has(NotedDeed noted, boolean carried) {
+        return serials(noted.source()).has(noted.serial())
+                || (carried && serials(CARRIED + noted.source()).has(noted.serial()));
+    }
+
+    /** By node, how many of its deeds have not entered though later ones have. */
+    public SortedMap<String, Long> lacking() {
+        SortedMap<String, Long> lacking = new TreeMap<>();
+        for (var source : sources) {
+            long count =
+                    source.getKey().startsWith(CARRIED)
+                            ? 0
+                            : source.getValue().lacking(serials(CARRIED + source.getKey()));
+            if (count > 0) {
+                lacking.merge(source.getKey().split("/", 2)[0], count, Long::sum);
+            }
+        }
+        return lacking;
+    }
+
+    private Serials serials(String source) {
+        return sources.get(source).orElse(Serials.NONE);
+    }
+
+    /** With what the record says of itself. */
+    AuditChain with(Deed deed, long timeMicros, long now, Epoch epoch) {
+        return with(
+                new NotedDeed(
+                        "",
+                        epoch.toString(),
+                        serials("/" + epoch).last() + 1,
+                        instant(timeMicros),
+                        "",
+                        "",
+                        1,
+                        deed),
+                "",
+                now,
+                epoch);
+    }
+
+    /** With a deed, unless it has entered before. */
+    AuditChain with(NotedDeed noted, String carriedBy, long now, Epoch epoch) {
+        if (has(noted, !carriedBy.isEmpty())) {
+            return this;
+        }
+        long number = size + 1;
+        String line =
+                new AuditEntry(number, head(), instant(now), epoch.toString(), carriedBy, noted)
+                        .line();
+        PersistentMap<Long, String> kept = lines.with(number, line);
+        for (long old = (AuditEntry.partOf(number) - 1) * AuditEntry.PART;
+                kept.containsKey(old);
+                old--) {
+            kept = kept.without(old);
+        }
+        String source = (carriedBy.isEmpty() ? "" : CARRIED) + noted.source();
+        return new AuditChain(
+                number,
+                kept,
+                number % AuditEntry.PART == 0
+                        ? seals.with(AuditEntry.partOf(number), AuditEntry.hashOf(line))
+                        : seals,
+                bounded(sources.with(source, serials(source).with(noted.serial(), number))));
+    }
+
+    private static PersistentMap<String, Serials> bounded(PersistentMap<String, Serials> all) {
+        return all.size() <= MOST_SOURCES
+                ? all
+                : all.without(
+                        StreamSupport.stream(all.spliterator(), false)
+                                .min(Comparator.comparingLong(e -> e.getValue().newest()))
+                                .orElseThrow()
+                                .getKey());
+    }
+
+    private static Instant instant(long micros) {
+        return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
+    }
+
+    void write(State.Builder state) {
+        if (size == 0) {
+            return; // the same bytes as those of a program that knows no chain
+        }
+        var b = state.getAuditChainBuilder().setSize(size);
+        lines.values().forEach(b::addLines);
+        seals.values().forEach(b::addSeals);
+        sources.forEach(e -> {
+            var source = b.addSourcesBuilder().setName(e.getKey()).setNewest(e.getValue().newest());
+            e.getValue()
+                    .ranges()
+                    .forEach((first, last) ->
+                            source.addRangesBuilder().setFirst(first).setLast(last));
+        });
+    }
+
+    static AuditChain read(State state) {
+        var p = state.getAuditChain();
+        long dropped = Math.max(0, AuditEntry.partOf(p.getSize()) - 1) * AuditEntry.PART;
+        if (p.getSealsCount() != p.getSize() / AuditEntry.PART
+                || dropped + p.getLinesCount() != p.getSize()) {
+            throw new FormatException(
+                    "audit chain",
+                    p.getSize() + " entries",
+                    0,
+                    "a hash for each full part, and the two newest parts");
+        }
+        SortedMap<String, Serials> sources = new TreeMap<>();
+        for (var source : p.getSourcesList()) {
+            TreeMap<Long, Long> ranges = new TreeMap<>();
+            source.getRangesList().forEach(r -> ranges.put(r.getFirst(), r.getLast()));
+            sources.put(source.getName(), new Serials(ranges, source.getNewest()));
+        }
+        return new AuditChain(
+                p.getSize(),
+                numbered(p.getLinesList(), dropped + 1),
+                numbered(p.getSealsList(), 0),
+                PersistentMap.copyOf(sources));
+    }
+
+    private static PersistentMap<Long, String> numbered(List<String> texts, long first) {
+        SortedMap<Long, String> map = new TreeMap<>();
+        texts.forEach(text -> map.put(first + map.size(), text));
+        return PersistentMap.copyOf(map);
+    }
+}

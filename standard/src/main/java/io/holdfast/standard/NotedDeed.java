@@ -1,0 +1,102 @@
+package io.holdfast.standard;
+
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+
+/**
+ * A {@link Deed} as a node has noted it. Node, run and serial name it, so it enters the audit log once.
+ *
+ * @param node that has noted it; empty for what the record says of itself
+ * @param run of that node's process; for the record, its epoch
+ * @param serial counts from 1 within the run, without gaps
+ * @param time when it began, by that node's clock
+ * @param from the address that the node saw; empty when there is none
+ * @param said addresses before that one, which nothing proves
+ * @param times how often it happened: refusals of a flood are summed
+ * @param deed who did what
+ */
+public record NotedDeed(
+        String node,
+        String run,
+        long serial,
+        Instant time,
+        String from,
+        String said,
+        long times,
+        Deed deed) {
+    /** No line of the audit log has more characters. */
+    public static final int MOST_CHARS = 16_000;
+
+    private static final Instant LATEST = Instant.parse("9999-01-01T00:00:00Z");
+
+    /** Cuts the texts and checks the numbers. */
+    public NotedDeed {
+        node = Deed.cut(node, 100);
+        run = Deed.cut(run, 40);
+        from = Deed.cut(from, 50);
+        said = Deed.cut(said, 150);
+        if (serial < 1 || serial > Long.MAX_VALUE / 2 || times < 1) {
+            throw new FormatException("audit entry", serial + ", " + times, 0, "counts from 1 on");
+        }
+    }
+
+    /** Node and run in one word: the row in which {@link #serial} counts. */
+    public String source() {
+        return node + "/" + run;
+    }
+
+    /** As JSON, on one line. */
+    public String line() {
+        return fields().build().print();
+    }
+
+    /** Reads {@link #line}. @throws FormatException when it is none */
+    public static NotedDeed parse(String line) {
+        return of(Json.parse(line, MOST_CHARS));
+    }
+
+    Json.Builder fields() {
+        return Json.object()
+                .put("node", node)
+                .put("run", run)
+                .put("serial", serial)
+                .put("time", time.toString())
+                .put("from", from)
+                .put("said", said)
+                .put("times", times)
+                .put("who", deed.who())
+                .put("action", deed.action())
+                .put("subject", deed.subject())
+                .put("result", deed.result().word())
+                .put("detail", deed.detail());
+    }
+
+    static NotedDeed of(Json json) {
+        return new NotedDeed(
+                json.string("node"),
+                json.string("run"),
+                json.longValue("serial"),
+                instant(json.get("time")),
+                json.string("from"),
+                json.string("said"),
+                json.longValue("times"),
+                new Deed(
+                        json.string("who"),
+                        json.string("action"),
+                        json.string("subject"),
+                        Deed.Result.ofWord(json.string("result")),
+                        json.string("detail")));
+    }
+
+    static Instant instant(JsonView value) {
+        try {
+            Instant time = Instant.parse(value.string());
+            if (time.isBefore(Instant.EPOCH) || time.isAfter(LATEST)) {
+                throw value.refuse("a time between 1970 and 9999");
+            }
+            return time;
+        } catch (DateTimeParseException e) {
+            throw value.refuse("a time, as in 2026-12-19T14:30:00Z");
+        }
+    }
+}
