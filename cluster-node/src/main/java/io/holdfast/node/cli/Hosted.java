@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.init.OperatorFolder;
 import java.io.IOException;
@@ -42,6 +43,7 @@ public final class Hosted implements AutoCloseable {
     private final Path context;
     private final String cluster;
     private boolean unconfirmed;
+    private boolean waiting;
 
     /**
      * Prepares it. The person's folder is not needed afterwards.
@@ -92,7 +94,12 @@ public final class Hosted implements AutoCloseable {
         line.registerConverter(Path.class, name -> scratch.getPath(name));
         line.setExecutionStrategy(parsed -> {
             requireIntended(parsed);
-            return new CommandLine.RunLast().execute(parsed);
+            try {
+                return new CommandLine.RunLast().execute(parsed);
+            } catch (CommandLine.ExecutionException e) {
+                waiting = e.getCause() instanceof ApiException refusal && refusal.isWaiting();
+                throw e;
+            }
         });
         return ScopedValue.where(TERMINAL, new Answers())
                 .call(() -> HoldfastCommand.run(line, out, err, args));
@@ -124,6 +131,11 @@ public final class Hosted implements AutoCloseable {
     /** Whether it has stopped where it asks for the cluster's name, because that was not typed. */
     public boolean isUnconfirmed() {
         return unconfirmed;
+    }
+
+    /** Whether it has stopped at a request that waits for a second person. */
+    public boolean isWaiting() {
+        return waiting;
     }
 
     /** Drops its files. */

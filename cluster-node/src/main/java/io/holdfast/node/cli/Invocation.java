@@ -21,6 +21,7 @@ public final class Invocation {
     private final Offer offer;
     private final List<Given> given = new ArrayList<>();
     private final Map<String, String> files = new HashMap<>();
+    private final Map<String, String> shown = new HashMap<>();
 
     /**
      * Takes the values that the offer has inputs for.
@@ -33,6 +34,9 @@ public final class Invocation {
             String value = values.get(input.key());
             if (value != null) {
                 words(input, value).forEach(word -> given.add(new Given(input, word)));
+                if (input.form() != Input.Form.SECRET) {
+                    shown.put(input.key(), value);
+                }
             }
         }
     }
@@ -78,6 +82,11 @@ public final class Invocation {
     /** Of which command it is. */
     public Offer offer() {
         return offer;
+    }
+
+    /** What was filled in, without the secrets. */
+    public Map<String, String> values() {
+        return Map.copyOf(shown);
     }
 
     /** The inputs that it must have and lacks. */

@@ -1,6 +1,7 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.node.recordfile.Kind;
+import io.holdfast.standard.Permission;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -86,9 +87,9 @@ public final class Offer {
         return cells.get(0);
     }
 
-    /** The call of the API without which it is of no use to a person. */
-    public String call() {
-        return cells.get(1);
+    /** Without which it is of no use to a person. */
+    public Permission permission() {
+        return Permission.valueOf(cells.get(1));
     }
 
     /** {@code Add a client}. */

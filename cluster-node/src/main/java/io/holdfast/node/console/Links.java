@@ -1,5 +1,6 @@
 package io.holdfast.node.console;
 
+import io.holdfast.node.cli.Invocation;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -12,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 /** Addresses of pages, and command lines. Pure. */
 public final class Links {
     private static final Pattern LOCAL = Pattern.compile("/(?!/)[!-~&&[^\\\\]]*");
-    private static final Pattern PLAIN = Pattern.compile("[\\w@%+=:,./-]+");
 
     private Links() {}
 
@@ -50,10 +50,7 @@ public final class Links {
     /** {@code holdfast} with these words, safe to paste into a shell. */
     public static String command(String... words) {
         return Stream.of(words)
-                .map(word ->
-                        PLAIN.matcher(word).matches()
-                                ? word
-                                : "'" + word.replace("'", "'\\''") + "'")
+                .map(Invocation::quoted)
                 .collect(Collectors.joining(" ", "holdfast ", ""));
     }
 }

@@ -1,6 +1,6 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.node.api.NodeApi;
+import io.holdfast.standard.Permission;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -47,8 +47,11 @@ class OfferTest {
                 .isEmpty();
         assertThat(listed).doesNotHaveDuplicates().isSubsetOf(COMMANDS.keySet());
         assertThat(Offer.excluded().values()).allMatch(reason -> reason.endsWith("."));
-        assertThat(Offer.all().stream().map(Offer::call))
-                .isSubsetOf(Stream.of(NodeApi.class.getMethods()).map(m -> m.getName()).toList());
+        assertThat(
+                        Offer.all().stream()
+                                .filter(o -> o.permission() == Permission.VIEW)
+                                .map(Offer::words))
+                .noneMatch(words -> words.matches(".* (add|set|remove|revoke)"));
     }
 
     @Test
@@ -59,7 +62,16 @@ class OfferTest {
             assertThat(keys)
                     .as(offer.words())
                     .doesNotHaveDuplicates()
-                    .doesNotContain("context", "config", "back", "confirm", "csrf");
+                    .doesNotContain(
+                            "context",
+                            "config",
+                            "back",
+                            "confirm",
+                            "confirms",
+                            "csrf",
+                            "run",
+                            "preview",
+                            "download");
             assertThat(offer.hints().stream().map(h -> h.replaceAll("^-|=.*", "")))
                     .as(offer.words())
                     .isSubsetOf(spec.args().stream().map(Inputs::key).toList());

@@ -44,7 +44,7 @@ public final class ApiJson {
     }
 
     /** The same for a type that is known only when it runs. */
-    static Object read(String text, Type type) throws JsonProcessingException {
+    public static Object read(String text, Type type) throws JsonProcessingException {
         return MAPPER.readValue(text, MAPPER.constructType(type));
     }
 }

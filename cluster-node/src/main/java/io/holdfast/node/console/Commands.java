@@ -1,0 +1,190 @@
+package io.holdfast.node.console;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.Origin;
+import io.holdfast.node.cli.Hosted;
+import io.holdfast.node.cli.Input;
+import io.holdfast.node.cli.Invocation;
+import io.holdfast.node.cli.Offer;
+import io.micronaut.http.HttpResponse;
+import jakarta.annotation.PreDestroy;
+import jakarta.inject.Singleton;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * Runs commands of {@code holdfast} in this process, each as the person who asks ({@link Hosted}), and keeps what they have
+ * written for a while, in memory and for that person alone. Thread-safe.
+ */
+@Singleton
+public final class Commands {
+    static final int MOST_RUNNING = 8;
+    static final int MOST_RUNNING_EACH = 3;
+    static final int MOST_KEPT_EACH = 10;
+    private static final int MOST_KEPT = 200;
+    private static final int MOST_CHARS = 8 << 20;
+    private static final Duration LONGEST = Duration.ofHours(1);
+    private static final Duration KEPT = Duration.ofMinutes(30);
+
+    /** Most commands have ended by then, and their page need not be loaded twice. */
+    private static final Duration QUICK = Duration.ofSeconds(3);
+
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    /** The oldest first. */
+    private final List<Run> runs = new ArrayList<>();
+
+    /** The address of a command's form. */
+    public static String path(Offer offer) {
+        return "/do/" + offer.words().replace(' ', '/');
+    }
+
+    /** Whether the command with these words is offered to the person. The gate still decides each of its calls. */
+    public static boolean may(Visit visit, String words) {
+        return Offer.find(words)
+                .filter(o -> visit.rights().maySomewhere(o.permission()))
+                .isPresent();
+    }
+
+    /** The same, or it throws the refusal. */
+    public static void require(Visit visit, Offer offer) {
+        if (!may(visit, offer.words())) {
+            throw ApiException.forbidden(
+                    "As "
+                            + visit.rights().title()
+                            + " you may not "
+                            + offer.permission().deed()
+                            + ".",
+                    "Ask an administrator.");
+        }
+    }
+
+    /**
+     * Runs a command, and sends the browser to the page that shows its output as it comes.
+     *
+     * @param typed the cluster's name, if the person has typed it; else that page asks for it where the command does
+     * @param back where a button leads afterwards
+     */
+    public HttpResponse<?> show(Visit visit, Invocation invocation, String typed, String back) {
+        return visit.go(run(visit, invocation, typed, false).address(back));
+    }
+
+    /**
+     * Runs a short command, and answers what it prints with {@code --json}.
+     *
+     * @throws ApiException with what it has said instead
+     */
+    public <T> T json(Visit visit, Invocation invocation, String typed, Class<T> type) {
+        return run(visit, invocation, typed, true).json(type);
+    }
+
+    /**
+     * Starts a command, and waits some seconds for its end; with {@code json}, a minute.
+     *
+     * @throws ApiException when it is not started: the person may not, a value is missing, or too many run
+     */
+    public Run run(Visit visit, Invocation invocation, String typed, boolean json) {
+        require(visit, invocation.offer());
+        if (!invocation.missing().isEmpty()) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "This is needed: "
+                            + invocation.missing().stream()
+                                    .map(Input::label)
+                                    .collect(Collectors.joining(", "))
+                            + ".",
+                    "Fill it in.");
+        }
+        Origin origin = Origin.of(visit.request().getRemoteAddress());
+        Path context = visit.person().context();
+        Run run =
+                start(
+                        visit.person().caller(),
+                        invocation,
+                        LONGEST,
+                        (out, err) -> {
+                            try (Hosted hosted = new Hosted(invocation, context, typed)) {
+                                int code = origin.during(() -> hosted.run(out, err, json));
+                                if (hosted.isUnconfirmed()) {
+                                    return Run.State.UNCONFIRMED;
+                                }
+                                return hosted.isWaiting() ? Run.State.WAITING : Run.State.of(code);
+                            }
+                        });
+        run.await(json ? PATIENCE : QUICK);
+        return run;
+    }
+
+    synchronized Run start(Caller person, Invocation invocation, Duration longest, Run.Work work) {
+        List<Run> running = runs.stream().filter(r -> r.state() == Run.State.RUNNING).toList();
+        long own = running.stream().filter(r -> r.isOf(person)).count();
+        if (running.size() >= MOST_RUNNING || own >= MOST_RUNNING_EACH) {
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE,
+                    "This node runs "
+                            + running.size()
+                            + " commands already, "
+                            + own
+                            + " of them yours; nothing was done.",
+                    "Wait for one, or stop one under All commands.");
+        }
+        makeRoom(person);
+        Run run = new Run(person, invocation);
+        runs.add(run);
+        run.start(work);
+        Thread.startVirtualThread(() -> watch(run, longest));
+        return run;
+    }
+
+    private void makeRoom(Caller person) {
+        int own = of(person).size();
+        long chars = runs.stream().mapToLong(Run::chars).sum();
+        for (Run old : List.copyOf(runs)) {
+            if (old.state() != Run.State.RUNNING
+                    && (chars > MOST_CHARS
+                            || runs.size() >= MOST_KEPT
+                            || (old.isOf(person) && own >= MOST_KEPT_EACH))) {
+                runs.remove(old);
+                chars -= old.chars();
+                own -= old.isOf(person) ? 1 : 0;
+            }
+        }
+    }
+
+    private void watch(Run run, Duration longest) {
+        for (Duration time = longest; run.await(time) == Run.State.RUNNING; time = QUICK) {
+            run.stop();
+        }
+        String id = run.id(); // the timer must not keep a run that has made room
+        CompletableFuture.delayedExecutor(KEPT.toSeconds(), TimeUnit.SECONDS)
+                .execute(() -> forget(id));
+    }
+
+    private synchronized void forget(String id) {
+        runs.removeIf(run -> run.id().equals(id));
+    }
+
+    /** A person's runs, the newest first. */
+    public synchronized List<Run> of(Caller person) {
+        return runs.reversed().stream().filter(run -> run.isOf(person)).toList();
+    }
+
+    /** The run that the field {@code run} names, if it is the visitor's own and still kept. */
+    public Optional<Run> named(Visit visit) {
+        return of(visit.person().caller()).stream()
+                .filter(run -> run.id().equals(visit.field("run")))
+                .findFirst();
+    }
+
+    @PreDestroy
+    synchronized void stopAll() {
+        runs.forEach(Run::stop);
+    }
+}

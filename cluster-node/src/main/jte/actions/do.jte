@@ -1,0 +1,58 @@
+@import io.holdfast.node.cli.*
+@import io.holdfast.node.console.*
+@import io.holdfast.node.console.actions.*
+@param Visit visit
+@param Doing model
+!{var form = model.form();}
+!{var outcome = model.outcome();}
+!{var path = Commands.path(model.offer());}
+!{var back = model.back().isEmpty() ? "/do" : model.back();}
+!{var running = model.is(Run.State.RUNNING);}
+!{var confirming = model.is(Run.State.UNCONFIRMED);}
+@template.kit.page(visit = visit, title = model.title(), content = @`
+<div class="head"><div><a class="crumb" href="/do">All commands</a>
+  <h1>@if(outcome != null)<span class="${outcome.state().tone()}">@template.kit.tone(outcome.state().tone())</span> @endif${model.title()}</h1>
+  @if(outcome == null)<p>${model.offer().description()}</p>@endif</div></div>
+@template.kit.error(model.error())
+@if(outcome != null)
+  !{var run = outcome.run();}
+  <div class="stack tight gap2" id="${running ? "running" : "output"}" data-live="${running ? "1" : null}">
+    @if(form == null)@template.kit.cli(run.line())@endif
+    @for(var part : outcome.parts())
+      @if(part.toPaste())<div class="paste">@template.kit.cli(part.text())</div>
+      @elseif(form != null)<div class="notice said ${outcome.state().tone()}" role="alert">${part.text()}</div>
+      @elseif(outcome.parts().size() > 1)<p class="said">${part.text()}</p>
+      @else<pre class="log printed" tabindex="0" role="region" aria-label="Output">${part.text()}</pre>@endif
+    @endfor
+    @if(running && outcome.parts().isEmpty())<p class="soft">It has said nothing yet.</p>@endif
+    @if(run.isCut())<p class="warn">It has written more than the console keeps: the end is missing. Ask for less, or run it in a shell.</p>@endif
+    @if(outcome.shortened())<p class="soft">The middle is left out on this page. @if(!run.notes().isBlank())<a href="${run.address("")}&amp;download=notes">Download its messages</a>@endif</p>@endif
+  </div>
+  @if(running)
+    <form class="row" method="post" action="${run.address(model.back())}">@template.kit.csrf(visit)
+      <a class="btn" href="${run.address(model.back())}">Look again</a><button class="btn">@template.kit.i("stop")Stop waiting</button>
+      <span class="note">You may leave this page. What it has begun in the cluster goes on in any case.</span></form>
+  @elseif(form == null)
+    <div class="row"><a class="btn primary" href="${back}">Continue</a>
+      @if(model.is(Run.State.WAITING))<a class="btn" href="/approvals">Approvals</a>@endif
+      @if(!run.isCut() && !run.result().isBlank())<a class="btn" href="${run.address("")}&amp;download=result">@template.kit.i("download")Download</a>@endif</div>
+  @endif
+@endif
+@if(form != null && form.choosing())
+  <form class="stack narrow" action="${path}"><input type="hidden" name="back" value="${model.back()}">
+    @template.actions.field(visit, form.fields().getFirst())
+    @for(var field : form.shown(false))@if(!field.value().isEmpty())<input type="hidden" name="${field.input().key()}" value="${field.value()}">@endif@endfor
+    <div class="row"><button class="btn primary">Continue</button><a class="btn quiet" href="${back}">Cancel</a></div></form>
+@elseif(form != null)
+  <form class="stack narrow" id="command" method="post" action="${path}"><input type="hidden" name="back" value="${model.back()}">
+    @template.actions.fields(visit = visit, form = form, unfolded = model.wantsSecret(), buttons = @`
+      @if(confirming)
+        <input type="hidden" name="confirms" value="${outcome.run().id()}">
+        <div class="confirm"><label for="confirm">Type the cluster's name, <b>${visit.place().cluster()}</b>, to go on</label>
+          <input id="confirm" name="confirm" data-expect="${visit.place().cluster()}" required autocomplete="off" autocapitalize="off" spellcheck="false"></div>
+      @endif
+      <div class="row"><button class="btn primary ${confirming ? "danger" : ""}">${form.title()}</button><a class="btn quiet" href="${back}">Cancel</a></div>
+    `)
+  </form>
+@endif
+`)

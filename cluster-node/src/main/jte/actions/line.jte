@@ -1,0 +1,3 @@
+@param io.holdfast.node.console.Visit visit
+@param String model
+@template.kit.cli(model)
