@@ -213,7 +213,8 @@ public final class Resolver {
                 : Endpoint.of(remote.host(), port.getAsInt());
     }
 
-    private static String rule(ReplicationResource row) {
+    /** What a {@link Resolution.Rewrite} by this row gives as its rule. */
+    public static String rule(ReplicationResource row) {
         return "replication " + row.local() + " -> " + row.remote();
     }
 

@@ -1,0 +1,261 @@
+package io.holdfast.node.console.setup;
+
+import io.holdfast.modeswitch.Placement;
+import io.holdfast.modeswitch.Resolution;
+import io.holdfast.modeswitch.ResolveTable;
+import io.holdfast.modeswitch.Resolver;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.standard.CatalogResource;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.GroupResource;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.ReplicationResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The Replication rows with who uses each, found by the resolver that jobs are dialled with. Pure; one look-up for each
+ * client, device and catalog.
+ *
+ * @param gaps devices and catalogs that could not be dialled at DR
+ * @param standIns how many clients have a DR address of their own
+ * @param suspended how many have none
+ * @param examples identifiers to try, by what they are of
+ */
+public record ReplicationTable(
+        ResolveTable table,
+        List<Row> rows,
+        List<Gap> gaps,
+        long standIns,
+        long suspended,
+        Map<String, String> examples) {
+    /**
+     * One row.
+     *
+     * @param users as in {@code device archive}
+     * @param clients how many are backed up by way of it; a catalog's are not counted
+     */
+    public record Row(int number, ReplicationResource is, List<String> users, int clients) {
+        /** Whether the store or catalog there answers; empty where the cluster watches none. */
+        public Optional<Boolean> answers(StatusView status) {
+            return Stream.concat(
+                            status.stores().stream()
+                                    .filter(s -> leadsTo(s.endpoint()))
+                                    .map(StatusView.Store::reachable),
+                            status.catalogs().stream()
+                                    .filter(c -> leadsTo(c.endpoint()))
+                                    .map(StatusView.CatalogState::reachable))
+                    .reduce(Boolean::logicalAnd);
+        }
+
+        private boolean leadsTo(String endpoint) {
+            return endpoint.equals(is.remote().toString())
+                    || endpoint.startsWith(is.remote() + ":");
+        }
+    }
+
+    /** An address without a row, and whose it is. */
+    public record Gap(String user, String address) {}
+
+    /**
+     * An identifier as it would be dialled at DR.
+     *
+     * @param parts of its text; every second one is a replaced address. None when it is refused
+     */
+    public record Tried(String typed, List<String> parts, String says) {}
+
+    private record Use(String user, Identifier identifier, List<String> clients) {}
+
+    static ReplicationTable of(Function<String, List<ResourceView>> views) {
+        Function<String, Stream<Resource>> all =
+                type -> views.apply(type).stream().map(ResourceView::toResource);
+        ResolveTable table =
+                ResolveTable.of(
+                        Stream.concat(all.apply("replication"), all.apply("client")).toList());
+        List<ClientResource> clients =
+                all.apply("client").map(ClientResource::of).filter(c -> !c.retired()).toList();
+        Map<String, List<Use>> byRule = new HashMap<>();
+        List<Gap> gaps = new ArrayList<>();
+        Map<String, String> examples = new LinkedHashMap<>();
+        for (Use use : uses(all, clients)) {
+            String type = use.user().split(" ", 2)[0];
+            examples.putIfAbsent("a " + type, use.identifier().toString());
+            switch (Resolver.resolve(use.identifier(), Placement.at(Site.DR), table)) {
+                case Resolution.Resolved(var _, var rewrites) ->
+                        rewrites.stream()
+                                .map(Resolution.Rewrite::rule)
+                                .distinct()
+                                .forEach(rule ->
+                                        byRule.computeIfAbsent(rule, _ -> new ArrayList<>())
+                                                .add(use));
+                case Resolution.Refused(var address, var _) -> {
+                    if (!type.equals("client")) {
+                        gaps.add(new Gap(use.user(), address));
+                    }
+                }
+            }
+        }
+        List<Row> rows = new ArrayList<>();
+        for (ReplicationResource row : table.rows()) {
+            List<Use> uses = byRule.getOrDefault(Resolver.rule(row), List.of());
+            rows.add(
+                    new Row(
+                            rows.size() + 1,
+                            row,
+                            uses.stream().map(Use::user).distinct().toList(),
+                            (int)
+                                    uses.stream()
+                                            .flatMap(u -> u.clients().stream())
+                                            .distinct()
+                                            .count()));
+        }
+        long standIns = clients.stream().filter(c -> c.drAddress().isPresent()).count();
+        return new ReplicationTable(
+                table,
+                rows,
+                gaps.stream().distinct().toList(),
+                standIns,
+                clients.size() - standIns,
+                examples);
+    }
+
+    private static List<Use> uses(
+            Function<String, Stream<Resource>> all, List<ClientResource> clients) {
+        Map<String, String> deviceOf =
+                all.apply("group")
+                        .map(GroupResource::of)
+                        .collect(Collectors.toMap(GroupResource::name, GroupResource::device));
+        Map<String, List<String>> stored =
+                clients.stream()
+                        .collect(
+                                Collectors.groupingBy(
+                                        c -> deviceOf.getOrDefault(c.group(), ""),
+                                        Collectors.mapping(
+                                                ClientResource::name, Collectors.toList())));
+        List<Use> uses = new ArrayList<>();
+        all.apply("device")
+                .map(DeviceResource::of)
+                .forEach(d -> {
+                    List<String> own = stored.getOrDefault(d.name(), List.of());
+                    uses.add(
+                            new Use(
+                                    "device " + d.name(),
+                                    new Identifier(
+                                            d.storage(),
+                                            "WRITE",
+                                            List.of(
+                                                    new Identifier.Param.KeyValue("IP", d.ip()),
+                                                    new Identifier.Param.Positional("dedupe")),
+                                            d.location()),
+                                    own));
+                    // The storage alone, too: its row is in use also while that of the media is
+                    // missing.
+                    uses.add(new Use("device " + d.name(), read(d.storage(), ""), own));
+                });
+        all.apply("catalog")
+                .map(CatalogResource::of)
+                .filter(c -> !c.combined())
+                .forEach(c ->
+                        uses.add(new Use("catalog " + c.name(), read(c.address(), ""), List.of())));
+        clients.forEach(c ->
+                uses.add(
+                        new Use(
+                                "client " + c.name(),
+                                read(c.address(), c.sourcePath()),
+                                List.of(c.name()))));
+        return uses;
+    }
+
+    private static Identifier read(Endpoint at, String location) {
+        return new Identifier(at, "READ", List.of(), location);
+    }
+
+    /** The state in a sentence. */
+    public String title() {
+        if (gaps.isEmpty()) {
+            return "Every storage and catalog has an address at DR";
+        }
+        long addresses = gaps.stream().map(Gap::address).distinct().count();
+        return addresses == 1
+                ? "Nothing at DR stands for " + gaps.getFirst().address()
+                : "Nothing at DR stands for " + addresses + " addresses in use";
+    }
+
+    /** Rewrites what was typed; the first example where that is empty. */
+    public Tried attempt(String typed) {
+        String text =
+                typed.isBlank() ? examples.values().stream().findFirst().orElse("") : typed.strip();
+        try {
+            return switch (Resolver.resolve(Identifier.parse(text), Placement.at(Site.DR), table)) {
+                case Resolution.Resolved(var physical, var rewrites) ->
+                        new Tried(text, parts(physical.toString(), rewrites), says(rewrites));
+                case Resolution.Refused(var address, var _) ->
+                        new Tried(
+                                text,
+                                List.of(),
+                                "Refused: no row and no client's DR address stands for "
+                                        + address
+                                        + ". Nothing would be dialled.");
+            };
+        } catch (FormatException e) {
+            return new Tried(
+                    text,
+                    List.of(),
+                    "This is not an identifier yet: expected " + e.expected() + ".");
+        }
+    }
+
+    private static List<String> parts(String physical, List<Resolution.Rewrite> rewrites) {
+        List<String> parts = new ArrayList<>();
+        int from = 0;
+        for (Resolution.Rewrite rewrite : rewrites) {
+            int at =
+                    physical.indexOf(
+                            rewrite.to(),
+                            rewrite.place().equals("head")
+                                    ? 0
+                                    : Math.max(from, physical.indexOf('?')));
+            if (at >= 0) {
+                parts.addAll(List.of(physical.substring(from, at), rewrite.to()));
+                from = at + rewrite.to().length();
+            }
+        }
+        parts.add(physical.substring(from));
+        return parts;
+    }
+
+    private String says(List<Resolution.Rewrite> rewrites) {
+        if (rewrites.isEmpty()) {
+            return "Nothing is replaced: its addresses are those of DR already.";
+        }
+        String by =
+                rewrites.stream()
+                        .map(Resolution.Rewrite::rule)
+                        .distinct()
+                        .map(rule ->
+                                rows.stream()
+                                        .filter(r -> Resolver.rule(r.is()).equals(rule))
+                                        .findFirst()
+                                        .map(r -> "row " + r.number())
+                                        .orElse("the DR address of " + rule))
+                        .collect(Collectors.joining(" and "));
+        return rewrites.size()
+                + (rewrites.size() == 1 ? " address" : " addresses")
+                + " replaced, by "
+                + by
+                + ".";
+    }
+}
