@@ -6,20 +6,25 @@ import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Wire;
+import io.holdfast.catalog.proto.v1.AddHistoryRequest;
 import io.holdfast.catalog.proto.v1.ApplyRequest;
 import io.holdfast.catalog.proto.v1.CatalogGrpc;
 import io.holdfast.catalog.proto.v1.CopyRequest;
 import io.holdfast.catalog.proto.v1.ForgetRequest;
 import io.holdfast.catalog.proto.v1.GetReply;
 import io.holdfast.catalog.proto.v1.GetRequest;
+import io.holdfast.catalog.proto.v1.HistoryRun;
 import io.holdfast.catalog.proto.v1.ListReply;
 import io.holdfast.catalog.proto.v1.ListRequest;
+import io.holdfast.catalog.proto.v1.ReadHistoryReply;
+import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
 import io.holdfast.catalog.proto.v1.ReadOutboxReply;
 import io.holdfast.catalog.proto.v1.ReadOutboxRequest;
 import io.holdfast.catalog.proto.v1.RebuildRequest;
 import io.holdfast.catalog.proto.v1.RecordRequest;
 import io.holdfast.catalog.proto.v1.StatusReply;
 import io.holdfast.catalog.proto.v1.StatusRequest;
+import io.holdfast.catalog.proto.v1.StoreFill;
 import io.holdfast.catalog.proto.v1.SweepReply;
 import io.holdfast.catalog.proto.v1.SweepRequest;
 import io.holdfast.standard.Epoch;
@@ -38,7 +43,7 @@ import java.util.function.Supplier;
  * The other end of {@link CatalogService}. Blocking; thread-safe. Every request may be repeated after
  * {@link RemoteException.Unknown}. The channel stays the caller's to shut down.
  */
-public final class CatalogClient {
+public final class CatalogClient implements CatalogHistory {
     private static final Duration DEFAULT_DEADLINE = Duration.ofSeconds(30);
 
     private final CatalogGrpc.CatalogBlockingStub stub;
@@ -225,6 +230,23 @@ public final class CatalogClient {
         StatusRequest request = StatusRequest.newBuilder().setContext(contexts.get()).build();
         StatusReply reply = call(() -> stub().status(request));
         return read(() -> status(reply));
+    }
+
+    @Override
+    public void addHistory(List<HistoryRun> runs, List<StoreFill> fills) throws RemoteException {
+        AddHistoryRequest request =
+                AddHistoryRequest.newBuilder()
+                        .setContext(contexts.get())
+                        .addAllRuns(runs)
+                        .addAllFills(fills)
+                        .build();
+        var _ = call(() -> stub().addHistory(request));
+    }
+
+    @Override
+    public ReadHistoryReply readHistory(ReadHistoryRequest.Builder question)
+            throws RemoteException {
+        return call(() -> stub().readHistory(question.setContext(contexts.get()).build()));
     }
 
     private static CatalogPage page(ListReply reply) {

@@ -1,5 +1,9 @@
 package io.holdfast.catalog;
 
+import io.holdfast.catalog.proto.v1.AddHistoryReply;
+import io.holdfast.catalog.proto.v1.AddHistoryRequest;
+import io.holdfast.catalog.proto.v1.ReadHistoryReply;
+import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import io.micronaut.context.ApplicationContext;
@@ -333,6 +337,17 @@ public final class CatalogDatabase implements AutoCloseable {
                             .map(UUID::fromString)
                             .toList();
                 });
+    }
+
+    /** Notes what became of backups, durably; see {@link CatalogHistory}. */
+    public AddHistoryReply addHistory(Epoch epoch, AddHistoryRequest news) throws CatalogException {
+        HistoryTables.check(news);
+        return write(epoch, _ -> tables.history().add(news));
+    }
+
+    /** Answers a question of {@link CatalogHistory}. */
+    public ReadHistoryReply readHistory(ReadHistoryRequest question) throws CatalogException {
+        return read(() -> tables.history().read(question)).setDatabase(database.toString()).build();
     }
 
     /** One piece, also a forgotten one. */

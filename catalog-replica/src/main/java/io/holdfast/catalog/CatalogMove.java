@@ -39,6 +39,9 @@ public final class CatalogMove {
                     "outbox",
                     "repl_applied",
                     "repl_aside",
+                    "history_run",
+                    "history_day",
+                    "history_store",
                     "fence");
 
     private static final int BATCH = 1_000;

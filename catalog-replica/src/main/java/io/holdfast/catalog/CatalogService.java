@@ -10,6 +10,8 @@ import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.ContextCheck;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.Wire;
+import io.holdfast.catalog.proto.v1.AddHistoryReply;
+import io.holdfast.catalog.proto.v1.AddHistoryRequest;
 import io.holdfast.catalog.proto.v1.Applied;
 import io.holdfast.catalog.proto.v1.ApplyReply;
 import io.holdfast.catalog.proto.v1.ApplyRequest;
@@ -24,6 +26,8 @@ import io.holdfast.catalog.proto.v1.GetRequest;
 import io.holdfast.catalog.proto.v1.ListReply;
 import io.holdfast.catalog.proto.v1.ListRequest;
 import io.holdfast.catalog.proto.v1.PieceRow;
+import io.holdfast.catalog.proto.v1.ReadHistoryReply;
+import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
 import io.holdfast.catalog.proto.v1.ReadOutboxReply;
 import io.holdfast.catalog.proto.v1.ReadOutboxRequest;
 import io.holdfast.catalog.proto.v1.RebuildReply;
@@ -241,6 +245,25 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
                     database.sweep(epoch, pieces, request.getOutboxUpToSeq(), after)
                             .forEach(piece -> message.addForgotten(Wire.bytes(piece)));
                     return message.build();
+                });
+    }
+
+    @Override
+    public void addHistory(AddHistoryRequest request, StreamObserver<AddHistoryReply> reply) {
+        answer(
+                reply,
+                () ->
+                        database.addHistory(
+                                admit(NODE, "Catalog.AddHistory", request.getContext()), request));
+    }
+
+    @Override
+    public void readHistory(ReadHistoryRequest request, StreamObserver<ReadHistoryReply> reply) {
+        answer(
+                reply,
+                () -> {
+                    admit(NODE, "Catalog.ReadHistory", request.getContext());
+                    return database.readHistory(request);
                 });
     }
 

@@ -2,6 +2,7 @@ package io.holdfast.catalog;
 
 import io.holdfast.standard.Epoch;
 import io.micronaut.context.ApplicationContext;
+import io.micronaut.data.jdbc.runtime.JdbcOperations;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -22,7 +23,8 @@ record CatalogTables(
         OutboxRepository outbox,
         AppliedRepository applied,
         AsideRepository asides,
-        FenceRepository fence) {
+        FenceRepository fence,
+        HistoryTables history) {
     static CatalogTables of(ApplicationContext context) {
         return new CatalogTables(
                 context.getBean(PieceRepository.class),
@@ -31,7 +33,8 @@ record CatalogTables(
                 context.getBean(OutboxRepository.class),
                 context.getBean(AppliedRepository.class),
                 context.getBean(AsideRepository.class),
-                context.getBean(FenceRepository.class));
+                context.getBean(FenceRepository.class),
+                new HistoryTables(context.getBean(JdbcOperations.class)));
     }
 
     /** The last entry of another database's outbox that is applied or set aside here; 0 for none. */

@@ -22,7 +22,7 @@ interface TombstoneRepository extends CrudRepository<TombstoneEntity, String> {
 
     /** Rows that have no tombstone. */
     @Query(
-            "SELECT COUNT(*) FROM piece p WHERE NOT EXISTS"
-                    + " (SELECT 1 FROM piece_tombstone t WHERE t.piece_id = p.piece_id)")
+            "SELECT (SELECT COUNT(*) FROM piece) - COUNT(*) FROM piece_tombstone t"
+                    + " CROSS JOIN piece p WHERE p.piece_id = t.piece_id")
     long countLivePieces();
 }

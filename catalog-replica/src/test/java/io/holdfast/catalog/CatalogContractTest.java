@@ -1,5 +1,11 @@
 package io.holdfast.catalog;
 
+import io.holdfast.catalog.proto.v1.AddHistoryRequest;
+import io.holdfast.catalog.proto.v1.ClientPieces;
+import io.holdfast.catalog.proto.v1.HistoryRun;
+import io.holdfast.catalog.proto.v1.HistorySum;
+import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
+import io.holdfast.catalog.proto.v1.StoreFill;
 import static io.holdfast.catalog.Rows.CLIENT;
 import static io.holdfast.catalog.Rows.FIRST;
 import static io.holdfast.catalog.Rows.ORIGIN;
@@ -656,5 +662,105 @@ abstract class CatalogContractTest {
 
     private static UUID[] pieces(int... numbers) {
         return IntStream.of(numbers).mapToObj(Rows::piece).toArray(UUID[]::new);
+    }
+
+    // ---------------------------------------------------------------- history
+
+    private static HistoryRun run(int job, HistoryRun.Outcome outcome) {
+        return HistoryRun.newBuilder()
+                .setClient(Rows.CLIENT.toString())
+                .setJob(piece(job).toString())
+                .setMicros(Rows.START + job)
+                .setOutcome(outcome)
+                .setStoredBytes(10)
+                .build();
+    }
+
+    private static ReadHistoryRequest.Builder today() {
+        return ReadHistoryRequest.newBuilder().setDay(CatalogHistory.day(Rows.START));
+    }
+
+    @Test
+    void historyIsTheSameInAnyOrderAndHoweverOftenItIsTold() throws Exception {
+        List<HistoryRun> runs = new ArrayList<>();
+        for (int job = 0; job <= 6; job++) {
+            for (int outcome = 0; outcome <= job; outcome++) {
+                runs.add(run(job, HistoryRun.Outcome.forNumber(outcome)));
+            }
+        }
+        StoreFill first = StoreFill.newBuilder().setStore("a:1").setMicros(Rows.START).build();
+        List<StoreFill> fills = List.of(first, first.toBuilder().setMicros(Rows.START + 1).build());
+        var news = AddHistoryRequest.newBuilder().addAllRuns(runs).addAllFills(fills).build();
+        CatalogDatabase other = other(1);
+        catalog.addHistory(FIRST, news);
+        catalog.addHistory(SECOND, news);
+        other.addHistory(
+                FIRST,
+                AddHistoryRequest.newBuilder()
+                        .addAllRuns(runs.reversed())
+                        .addAllFills(fills.reversed())
+                        .build());
+
+        HistorySum sum =
+                HistorySum.newBuilder()
+                        .setDay(today().getDay())
+                        .setClient(Rows.CLIENT.toString())
+                        .setGood(4)
+                        .setAtBoth(2)
+                        .setWarned(2)
+                        .setFailed(1)
+                        .setMissed(1)
+                        .setCancelled(1)
+                        .setStoredBytes(70)
+                        .build();
+        for (CatalogDatabase one : List.of(catalog, other)) {
+            for (var question :
+                    List.of(
+                            today().setSums(true),
+                            today().setSumsOfClient(sum.getClient()),
+                            today().setSumsSinceMicros(Rows.START))) {
+                assertThat(one.readHistory(question.build()).getSumsList()).containsExactly(sum);
+            }
+            assertThat(one.readHistory(today().setFills(true).build()).getFillsList())
+                    .containsExactly(first);
+            assertThat(
+                            one.readHistory(
+                                            today().setRunsAfter(run(5, HistoryRun.Outcome.GOOD))
+                                                    .build())
+                                    .getRunsList())
+                    .containsExactly(runs.getLast());
+        }
+        ReadHistoryRequest digests = today().setDigests(true).build();
+        assertThat(catalog.readHistory(digests).getDigestsMap())
+                .hasSize(1)
+                .isEqualTo(other.readHistory(digests).getDigestsMap());
+        assertThatThrownBy(() -> catalog.addHistory(FIRST, news))
+                .isInstanceOf(CatalogException.StaleEpoch.class);
+        assertThatThrownBy(() ->
+                        catalog.addHistory(
+                                SECOND,
+                                news.toBuilder().addRuns(HistoryRun.getDefaultInstance()).build()))
+                .isInstanceOf(CatalogException.Refused.class);
+    }
+
+    @Test
+    void piecesOfAClientAreCountedWithoutTheForgotten() throws Exception {
+        for (int n = 1; n <= 3; n++) {
+            catalog.record(FIRST, row(n));
+        }
+        catalog.record(FIRST, row(4, Rows.OTHER_CLIENT, "/etc", "main"));
+        catalog.forget(FIRST, piece(3), "over");
+        catalog.forget(FIRST, piece(4), "over");
+
+        assertThat(catalog.status().pieces()).isEqualTo(2);
+        assertThat(catalog.readHistory(today().setPieces(true).build()).getPiecesList())
+                .containsExactly(
+                        ClientPieces.newBuilder()
+                                .setClient(Rows.CLIENT.toString())
+                                .setPieces(2)
+                                .setNewestId(piece(2).toString())
+                                .setNewestMicros(row(2).record().backupTimeMicros())
+                                .setNewestBytes(8192)
+                                .build());
     }
 }

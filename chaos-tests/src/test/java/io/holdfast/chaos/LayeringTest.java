@@ -59,6 +59,7 @@ class LayeringTest {
                     "site",
                     "stores",
                     "lifetime",
+                    "history",
                     "rehearsal",
                     "alerts",
                     "recovery",

@@ -24,9 +24,22 @@ final class Rules {
     private final Map<String, BiFunction<Reach, Apis.Call, Object>> rules = new HashMap<>();
 
     Rules() {
+        history();
         cluster();
         clients();
         whole(Permission.AUDIT, "audit", "auditPart", "verifyAudit");
+    }
+
+    /** Sums cannot be narrowed afterwards: the first two are made of the caller's clients alone. */
+    private void history() {
+        somewhere(VIEW, "history", (reach, call) -> call.on(reach.api()));
+        somewhere(VIEW, "searchJobs", (reach, call) -> call.on(reach.api()));
+        whole(VIEW, "storeForecasts");
+        scoped(
+                VIEW,
+                "jobCourse",
+                UUID.class,
+                (r, id) -> r.forClient(r.api().jobCourse(id).job().clientName()).jobCourse(id));
     }
 
     private void cluster() {

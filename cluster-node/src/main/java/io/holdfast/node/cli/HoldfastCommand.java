@@ -71,6 +71,7 @@ public final class HoldfastCommand implements Runnable {
                     BackupCommand.class,
                     JobsCommand.class,
                     JobCommand.class,
+                    HistoryCommand.class,
                     PiecesCommand.class,
                     LsCommand.class,
                     VersionsCommand.class,

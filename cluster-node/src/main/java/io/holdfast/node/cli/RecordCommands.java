@@ -1,6 +1,8 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.Recoverability;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
@@ -10,6 +12,8 @@ import io.holdfast.node.recordfile.RecordFile;
 import io.holdfast.node.recordfile.RecordPlan;
 import io.holdfast.standard.Resource;
 import java.io.IOException;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -334,11 +338,13 @@ final class RecordCommands {
          *
          * @param namedBy as {@code client db1}
          * @param backups of a client: how they stand
+         * @param recoverability of a client: what it can be restored to, in words
          */
         private record Shown(
                 ResourceView resource,
                 List<String> namedBy,
-                @org.jspecify.annotations.Nullable ClientView backups) {}
+                @org.jspecify.annotations.Nullable ClientView backups,
+                @org.jspecify.annotations.Nullable String recoverability) {}
 
         @Override
         int run(ClusterClient cluster, Output output) {
@@ -384,8 +390,21 @@ final class RecordCommands {
                                         ? " and " + Text.count(namedBy.size() - 12) + " more"
                                         : ""));
             }
-            output.result(new Shown(view, namedBy, backups.orElse(null)), table.toString());
+            Optional<String> sentence = backups.flatMap(b -> recoverability(cluster, b));
+            output.result(
+                    new Shown(view, namedBy, backups.orElse(null), sentence.orElse(null)),
+                    table + sentence.map(s -> "\n" + s).orElse(""));
             return ExitCode.DONE;
+        }
+
+        private static Optional<String> recoverability(ClusterClient cluster, ClientView client) {
+            return cluster
+                    .read(api -> api.history(new HistoryApi.Period(client.name(), 1)))
+                    .clients()
+                    .stream()
+                    .findFirst()
+                    .map(c ->
+                            Recoverability.of(c, ZonedDateTime.now(ZoneId.systemDefault())).text());
         }
 
         private boolean names(Resource other, String wanted) {

@@ -3,6 +3,7 @@ package io.holdfast.node.jobs;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
+import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobView;
 import io.holdfast.standard.Json;
 import java.io.IOException;
@@ -67,6 +68,7 @@ public final class JobJournal {
         private final long sinceNanos = System.nanoTime();
         private long untilNanos;
         private final List<JobView.LogLine> lines;
+        private final Samples samples = new Samples();
         private int told;
         private int dropped;
         private long bytes;
@@ -112,7 +114,19 @@ public final class JobJournal {
     }
 
     public synchronized void progress(UUID job, Progress progress) {
-        heard(job).progress = progress;
+        Heard heard = heard(job);
+        heard.progress = progress;
+        heard.samples.add(
+                new JobSearchApi.Sample(
+                        System.currentTimeMillis(),
+                        progress.getBytesRead(),
+                        progress.getBytesNew()));
+    }
+
+    /** Its counts over time; none of a job that this process did not follow. */
+    public synchronized List<JobSearchApi.Sample> samples(UUID job) {
+        Heard heard = jobs.get(job);
+        return heard == null ? List.of() : heard.samples.all();
     }
 
     public synchronized void outcome(UUID job, Outcome outcome) {

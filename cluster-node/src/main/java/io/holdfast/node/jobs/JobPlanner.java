@@ -242,7 +242,7 @@ public final class JobPlanner {
     }
 
     /** Whether a restore writes all of its piece: no chosen paths, and no dry run. */
-    static boolean writesWholePiece(Job restore) {
+    public static boolean writesWholePiece(Job restore) {
         Identifier output = restore.pairs().getFirst().output();
         return output.param(FROM).isEmpty()
                 && includes(output).isEmpty()

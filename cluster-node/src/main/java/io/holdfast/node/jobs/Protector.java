@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -147,6 +148,19 @@ public final class Protector {
                         .map(JobRecord::isProtected)
                         .orElseGet(() -> state.hasFilledDr() && state.isForgotten(job))
                 && isShown(job);
+    }
+
+    /** {@link #isShown(JobRecord)} as of now, for many jobs. */
+    public Predicate<JobRecord> shown() {
+        UUID lineage = log.lineage();
+        long acknowledged = log.protectedIndex();
+        boolean sound = !isOtherSiteHurt.getAsBoolean();
+        return job -> sound && job.isProtected() && marks.isShown(lineage, job.id(), acknowledged);
+    }
+
+    /** Whether the pieces of all jobs that the record has forgotten may be shown so. */
+    public boolean areForgottenShown(ClusterState state) {
+        return state.hasFilledDr() && !isOtherSiteHurt.getAsBoolean();
     }
 
     private boolean isShown(UUID job) {

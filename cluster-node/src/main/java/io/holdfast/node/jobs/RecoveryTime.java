@@ -41,10 +41,21 @@ public record RecoveryTime(Duration target, Optional<Measured> measured) {
         if (targets.isEmpty()) {
             return Map.of();
         }
+        Map<UUID, Measured> measured = measurements(lookup);
+        Map<UUID, RecoveryTime> times = new HashMap<>();
+        targets.forEach((client, target) ->
+                times.put(
+                        client,
+                        new RecoveryTime(target, Optional.ofNullable(measured.get(client)))));
+        return times;
+    }
+
+    /** Of each client that has such a restore among the jobs of the record, whatever its policy. */
+    public static Map<UUID, Measured> measurements(RecordView lookup) {
         Map<UUID, UUID> owners = new HashMap<>();
         Map<UUID, JobRecord> newest = new HashMap<>();
         for (JobRecord job : lookup.state().jobs()) {
-            if (job.isGoodBackup() && targets.containsKey(job.client())) {
+            if (job.isGoodBackup()) {
                 job.row().ifPresent(row -> owners.put(row.piece(), job.client()));
                 newest.merge(job.client(), job, RecoveryTime::later);
             }
@@ -58,19 +69,10 @@ public record RecoveryTime(Duration target, Optional<Measured> measured) {
                         .ifPresent(owner -> restores.merge(owner, job, RecoveryTime::later));
             }
         }
-        Map<UUID, RecoveryTime> times = new HashMap<>();
-        targets.forEach((client, target) ->
-                times.put(
-                        client,
-                        new RecoveryTime(
-                                target,
-                                Optional.ofNullable(restores.get(client))
-                                        .map(job ->
-                                                measured(
-                                                        job,
-                                                        Objects.requireNonNull(
-                                                                newest.get(client)))))));
-        return times;
+        Map<UUID, Measured> all = new HashMap<>();
+        restores.forEach((client, job) ->
+                all.put(client, measured(job, Objects.requireNonNull(newest.get(client)))));
+        return all;
     }
 
     private static Optional<Duration> target(RecordView lookup, Client client) {

@@ -173,7 +173,8 @@ public final class Scheduler {
         return schedule(lookup, client).flatMap(s -> due(s, since, now));
     }
 
-    private static Optional<Instant> due(ScheduleResource schedule, Instant since, Instant now) {
+    /** The first start of a schedule after one moment and until another. */
+    public static Optional<Instant> due(ScheduleResource schedule, Instant since, Instant now) {
         return Optional.ofNullable(
                         schedule.cron().next(ZonedDateTime.ofInstant(since, schedule.zone())))
                 .map(ZonedDateTime::toInstant)

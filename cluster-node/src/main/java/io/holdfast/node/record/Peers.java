@@ -125,6 +125,11 @@ public final class Peers implements AutoCloseable {
         return new CatalogClient(channel(endpoint, PeerIdentity.NODE), this::context);
     }
 
+    /** The same for who waits only so long for each answer. */
+    public CatalogClient catalog(Endpoint endpoint, Duration deadline) {
+        return new CatalogClient(channel(endpoint, PeerIdentity.NODE), this::context, deadline);
+    }
+
     /** The catalog of a row's origin, as it is served at the active site. */
     public CatalogClient catalogOf(RecordView lookup, CatalogRecord row) {
         return catalog(

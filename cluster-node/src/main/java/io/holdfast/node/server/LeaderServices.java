@@ -93,6 +93,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     private Tempo tempo = new Tempo(System::nanoTime);
     private Runnable garbage = () -> {};
     private Runnable successors = () -> {};
+    private Supplier<Runnable> history = () -> () -> {};
     private Runnable removal = () -> {};
     private @Nullable Epoch allowed;
     private @Nullable ProtectionWatch protection;
@@ -160,6 +161,11 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     /** What looks after the end of data; set before anything begins. */
     void collects(Runnable round) {
         garbage = round;
+    }
+
+    /** What writes the history, a new one each time this node begins to lead; set before anything begins. */
+    void chronicles(Supplier<Runnable> rounds) {
+        history = rounds;
     }
 
     /** What takes a site that leaves out of the cluster; set before anything begins. */
@@ -304,6 +310,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
         loop("scheduler", Duration.ofSeconds(1), Duration.ofSeconds(5), scheduler::round);
         loop("garbage", Duration.ofSeconds(1), () -> garbage.run());
         loop("successors", SLOW, this::takeUp);
+        loop("history", Duration.ofSeconds(2), history.get());
     }
 
     private void stopWork() {

@@ -26,6 +26,8 @@ import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.OwnStore;
 import io.holdfast.node.config.RoleFile;
 import io.holdfast.node.console.Sessions;
+import io.holdfast.node.history.Chronicle;
+import io.holdfast.node.history.HistoryService;
 import io.holdfast.node.jobs.JobJournal;
 import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.jobs.Protector;
@@ -45,6 +47,7 @@ import io.holdfast.node.service.AlertService;
 import io.holdfast.node.service.Attention;
 import io.holdfast.node.service.Certificates;
 import io.holdfast.node.service.Invitations;
+import io.holdfast.node.service.JobSearch;
 import io.holdfast.node.service.LeaderView;
 import io.holdfast.node.service.Metrics;
 import io.holdfast.node.service.NodeService;
@@ -525,6 +528,8 @@ final class NodeServer implements AutoCloseable {
         scheduler.startsWith(api::startScheduled);
         services.takesUp(new Successors(log, jobs, api::requireGreenIsPossible)::round);
         scheduler.rehearsesWith(api::rehearse);
+        services.chronicles(
+                () -> new Chronicle(log::state, peers::catalog, status::stores, clock)::round);
         Consumer<Mbr> ifListed =
                 next -> next.node(config.node()).ifPresent(_ -> mbrFile.update(next));
         events.to(new StateFollower(log::lineage, controller::post, ifListed));
@@ -563,6 +568,8 @@ final class NodeServer implements AutoCloseable {
         own(clerk).start(controller.tempo());
         List<Object> parts = new ArrayList<>(List.of(api));
         parts.add(clerk.api());
+        parts.add(HistoryService.of(site, log::state, peers, status::stores, protector, clock));
+        parts.add(new JobSearch(log::state, api, journal, protector, clock));
         NodeApi gated =
                 Audited.around(
                         Gate.before(Apis.of(parts.toArray()), log::state), audit, log::state);

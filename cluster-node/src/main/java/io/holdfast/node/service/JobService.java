@@ -275,7 +275,7 @@ final class JobService {
         return view(record, record(record, id), true);
     }
 
-    private static JobRecord record(RecordView lookup, UUID id) {
+    static JobRecord record(RecordView lookup, UUID id) {
         return lookup.state()
                 .job(id)
                 .orElseThrow(() ->

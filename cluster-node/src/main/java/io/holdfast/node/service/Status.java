@@ -38,6 +38,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -315,6 +316,22 @@ public final class Status {
                 .toList();
     }
 
+    /** The stores of both sites, each once; asks them. One that is silent for two seconds is not reachable. */
+    public List<StatusView.Store> stores() {
+        RecordView lookup = RecordView.in(log.state());
+        Map<String, StatusView.Store> all = new LinkedHashMap<>();
+        for (Site where : List.of(Site.LOCAL, Site.DR)) {
+            Peers.at(lookup, lookup.devices().stream().map(DeviceResource::storage).toList(), where)
+                    .forEach(at -> all.put(at.toString(), silent(where, at)));
+        }
+        stores(lookup).forEach(store -> all.put(store.endpoint(), store));
+        return List.copyOf(all.values());
+    }
+
+    private static StatusView.Store silent(Site where, Endpoint at) {
+        return new StatusView.Store(where.word(), at.toString(), false, -1, -1, -1);
+    }
+
     private List<StatusView.Store> stores(RecordView lookup) {
         List<Callable<StatusView.Store>> questions = new ArrayList<>();
         for (DeviceResource device : lookup.devices()) {
@@ -337,7 +354,7 @@ public final class Status {
                     s.frames(),
                     s.freeBytes());
         } catch (RemoteException e) {
-            return new StatusView.Store(where.word(), endpoint.toString(), false, -1, -1, -1);
+            return silent(where, endpoint);
         }
     }
 

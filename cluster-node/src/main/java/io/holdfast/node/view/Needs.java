@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Needs {
     /** A scheduled backup has begun by then, also when another node had to take over first. */
-    static final Duration LATE = Duration.ofMinutes(5);
+    public static final Duration LATE = Duration.ofMinutes(5);
 
     /** Clocks that are kept right are within a second; an operator's signature is good for five minutes. */
     static final Duration CLOCK = Duration.ofMinutes(1);

@@ -163,7 +163,7 @@ public final class ScheduledBackups {
     }
 
     /** For each client, when the newest good backup began that the active site is known to have. */
-    private static Function<UUID, Optional<Long>> restorable(ClusterState state, Instant now) {
+    public static Function<UUID, Optional<Long>> restorable(ClusterState state, Instant now) {
         Set<UUID> clients = stranded(state).keySet();
         Map<UUID, Long> before = new HashMap<>();
         if (!clients.isEmpty()) {
@@ -194,15 +194,16 @@ public final class ScheduledBackups {
         Map<UUID, ClientResource> clients = new HashMap<>();
         lookup.clients().forEach(c -> clients.put(c.id(), c.view()));
         Map<UUID, JobRecord> newest = new HashMap<>();
-        for (JobRecord job : lookup.state().jobs()) {
-            if (job.kind().equals("backup")
+        for (JobRecord job : lookup.state().jobs().reversed()) {
+            JobRecord known = newest.get(job.client());
+            if ((known == null || known.openedMicros() < job.openedMicros())
+                    && job.kind().equals("backup")
                     && !Moment.isToCome(job.openedMicros(), micros(now))
                     && (job.state().isComplete() || job.state() == JobState.FAILED)
                     && clients.containsKey(job.client())
                     && JobPlanner.covers(
                             job.job().pairs().getFirst().input(), clients.get(job.client()))) {
-                newest.merge(
-                        job.client(), job, (a, b) -> a.openedMicros() > b.openedMicros() ? a : b);
+                newest.put(job.client(), job);
             }
         }
         return newest;
@@ -335,8 +336,8 @@ public final class ScheduledBackups {
                 time.map(ScheduledBackups::rto).orElse(null));
     }
 
-    /** As its id says; 0 when that says nothing. */
-    private static long addedMicros(UUID client) {
+    /** When a client was added, as its id says; 0 when that says nothing. */
+    public static long addedMicros(UUID client) {
         return client.version() == 7 ? Uuid7.epochMillis(client) * 1000 : 0;
     }
 

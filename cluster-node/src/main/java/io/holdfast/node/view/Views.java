@@ -177,6 +177,14 @@ public final class Views {
         }
     }
 
+    /** The counts of a job that has ended, as the record has them. */
+    public static JobView.Progress totals(JobRecord job) {
+        return progress(
+                job,
+                new JobJournal.View(Progress.getDefaultInstance(), null, "", "", 0, List.of()),
+                (job.endedMicros() - job.openedMicros()) / 1e6);
+    }
+
     private static JobView.Progress progress(JobRecord job, JobJournal.View heard, double seconds) {
         Progress now = heard.progress();
         JobTotals totals = job.totals();

@@ -1578,6 +1578,15 @@ class CommandTest {
     }
 
     @Test
+    void historyIsShownByClientAndByDay() throws IOException {
+        assertThat(asked("history").out()).contains("crit", "1,999", "99.9 %", ".M+#");
+        assertThat(asked("history", "--client", "crit").out()).contains("2026-11-21");
+        assertThat(asked("history", "--json").json().at("/clients/0/total/missed").asInt()).isOne();
+        assertThat(asked("history", "--stores", "--client", "crit").code())
+                .isEqualTo(ExitCode.USAGE);
+    }
+
+    @Test
     void nodesAreListedAndShown() throws IOException {
         assertThat(asked("node", "list").out()).contains("NODE", "l1", "d1");
         assertThat(asked("node", "show", "d1", "--json").json().at("/node/site").asText())

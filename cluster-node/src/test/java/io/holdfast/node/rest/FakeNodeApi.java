@@ -17,6 +17,8 @@ import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.GcPlanView;
 import io.holdfast.node.api.GcView;
 import io.holdfast.node.api.HealthView;
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.HoldView;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.JobView;
@@ -25,6 +27,7 @@ import io.holdfast.node.api.LossLedgerView;
 import io.holdfast.node.api.MetricsView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.MoveView;
+import io.holdfast.node.api.Outcomes;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.Protection;
@@ -39,6 +42,7 @@ import io.holdfast.node.api.SealedPiece;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StepView;
 import io.holdfast.node.api.StorageView;
+import io.holdfast.node.api.StoreForecast;
 import io.holdfast.node.api.SuspendedView;
 import io.holdfast.node.api.SwitchoverView;
 import io.holdfast.node.api.VerificationView;
@@ -58,7 +62,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A node that answers with the same values every time, or with the problem it was told. */
-public final class FakeNodeApi implements CoreApi {
+public final class FakeNodeApi implements CoreApi, HistoryApi {
     public static final UUID CLUSTER = new UUID(1, 1);
     public static final UUID LINEAGE = new UUID(2, 2);
     public static final UUID CLIENT = new UUID(3, 3);
@@ -275,6 +279,39 @@ public final class FakeNodeApi implements CoreApi {
                                 new ClientView(
                                         r.id(), r.name(), Moment.of(0), null, "idle", null, null))
                         .toList());
+    }
+
+    @Override
+    public HistoryView history(HistoryApi.Period period) {
+        Outcomes sum = new Outcomes(1999, 1998, 0, 0, 1, 0, 5000);
+        var client =
+                new HistoryView.Client(
+                        CLIENT,
+                        "crit",
+                        "daily",
+                        "month",
+                        true,
+                        false,
+                        NOON,
+                        true,
+                        null,
+                        42,
+                        0,
+                        1000,
+                        new HistoryView.Restore(840, NOON),
+                        sum,
+                        sum,
+                        sum,
+                        "nmlb");
+        return answer(
+                "history",
+                new HistoryView(
+                        null, List.of(client), List.of(new HistoryView.Day("2026-11-21", sum))));
+    }
+
+    @Override
+    public List<StoreForecast> storeForecasts() {
+        return answer("storeForecasts", List.of());
     }
 
     /** Certifies agents; absent: refused. */

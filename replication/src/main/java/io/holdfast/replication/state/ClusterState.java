@@ -124,6 +124,14 @@ public final class ClusterState {
         return s.resources.byId.values().toList();
     }
 
+    /**
+     * When a client, group or schedule last changed when backups are due, leader's time in epoch microseconds; 0 for
+     * never. What it says now tells nothing of the time before.
+     */
+    public long replannedMicros(UUID resource) {
+        return s.resources.replanned.get(resource).orElse(0L);
+    }
+
     /** A job by id. */
     public Optional<JobRecord> job(UUID id) {
         return s.jobs.byId.get(id);
@@ -152,6 +160,11 @@ public final class ClusterState {
                 && s.jobs.nextToForget()
                         .filter(oldest -> job.compareTo(oldest.id()) < 0)
                         .isPresent();
+    }
+
+    /** The job from which on, by id, the record has all; empty while it has forgotten none. */
+    public Optional<JobRecord> keepsJobsFrom() {
+        return s.jobs.dropped > 0 ? s.jobs.nextToForget() : Optional.empty();
     }
 
     /** The jobs that are open. */

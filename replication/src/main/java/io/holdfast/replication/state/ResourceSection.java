@@ -1,5 +1,7 @@
 package io.holdfast.replication.state;
 
+import java.util.Objects;
+import java.util.stream.Stream;
 import static io.holdfast.replication.state.Codec.epoch;
 import static io.holdfast.replication.state.Codec.resource;
 import static io.holdfast.replication.state.Codec.uuid;
@@ -24,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 final class ResourceSection extends Section {
     PersistentMap<UUID, VersionedResource> byId = PersistentMap.empty();
     PersistentMap<String, UUID> names = PersistentMap.empty();
+
+    /** See {@link ClusterState#replannedMicros}. */
+    PersistentMap<UUID, Long> replanned = PersistentMap.empty();
 
     /** Forced changes of epoch, oldest first. */
     List<Fork> forks = List.of();
@@ -107,6 +112,8 @@ final class ResourceSection extends Section {
     /** All but the resources, of which there are many. */
     @Override
     void write(State.Builder b) {
+        replanned.forEach(
+                e -> b.addReplannedBuilder().setResource(uuid(e.getKey())).setMicros(e.getValue()));
         for (Fork fork : forks) {
             var f = b.addForksBuilder().setEpoch(epoch(fork.epoch()));
             fork.base()
@@ -122,6 +129,8 @@ final class ResourceSection extends Section {
 
     @Override
     void read(State p) {
+        p.getReplannedList()
+                .forEach(r -> replanned = replanned.with(uuid(r.getResource()), r.getMicros()));
         forks = p.getForksList().stream().map(Codec::fork).toList();
     }
 
@@ -201,9 +210,17 @@ final class ResourceSection extends Section {
                         ? now
                         : old.map(VersionedResource::ruledMicros).orElse(0L);
         byId = byId.with(resource.id(), new VersionedResource(resource, version + 1, ruled));
+        if (old.filter(o -> plansOtherwise(o.resource(), resource)).isPresent()) {
+            replanned = replanned.with(resource.id(), now);
+        }
         all.alerts.written(resource);
         all.tell(new RecordEvent.ResourceWritten(old.map(VersionedResource::resource), resource));
         return new Done(version + 1);
+    }
+
+    private static boolean plansOtherwise(Resource before, Resource now) {
+        return Stream.of("group", "retired", "schedule", "cron", "zone", "level")
+                .anyMatch(key -> !Objects.equals(before.info().get(key), now.info().get(key)));
     }
 
     Reply delete(Command.DeleteResource c) {
@@ -227,6 +244,7 @@ final class ResourceSection extends Section {
         addressesChange(resource.type());
         keepBase(c.id(), old);
         byId = byId.without(c.id());
+        replanned = replanned.without(c.id());
         all.alerts.removed(c.id());
         all.tell(new RecordEvent.ResourceRemoved(resource));
         return new Done(old.get().version());

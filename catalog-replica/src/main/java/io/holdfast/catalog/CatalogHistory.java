@@ -1,0 +1,76 @@
+package io.holdfast.catalog;
+
+import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.catalog.proto.v1.ClientPieces;
+import io.holdfast.catalog.proto.v1.HistoryRun;
+import io.holdfast.catalog.proto.v1.HistorySum;
+import io.holdfast.catalog.proto.v1.ReadHistoryReply;
+import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
+import io.holdfast.catalog.proto.v1.StoreFill;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * What one catalog database knows of the past, as catalog.proto describes it. Every call blocks, and may be repeated.
+ * Days are of UTC, counted from 1970.
+ */
+public interface CatalogHistory {
+    /** How long a day is. */
+    long DAY_MICROS = 86_400_000_000L;
+
+    /** The day of a time. */
+    static long day(long epochMicros) {
+        return Math.floorDiv(epochMicros, DAY_MICROS);
+    }
+
+    /** Notes at most {@link CatalogDatabase#MAX_BATCH} of each, durably. What is known already changes nothing. */
+    void addHistory(List<HistoryRun> runs, List<StoreFill> fills) throws RemoteException;
+
+    /** Answers one question; the methods below ask them. */
+    ReadHistoryReply readHistory(ReadHistoryRequest.Builder question) throws RemoteException;
+
+    /** Which database this is; reads no table. */
+    default String incarnation() throws RemoteException {
+        return readHistory(about(0)).getDatabase();
+    }
+
+    /** For each day that has runs, a number that changes with them. */
+    default Map<Long, Long> digests(long firstDay) throws RemoteException {
+        return readHistory(about(firstDay).setDigests(true)).getDigestsMap();
+    }
+
+    /** One day of each client. */
+    default List<HistorySum> sums(long day) throws RemoteException {
+        return readHistory(about(day).setSums(true)).getSumsList();
+    }
+
+    /** Each day of one client. */
+    default List<HistorySum> sums(UUID client, long firstDay) throws RemoteException {
+        return readHistory(about(firstDay).setSumsOfClient(client.toString())).getSumsList();
+    }
+
+    /** Of each client, from a time until the end of the next day. */
+    default List<HistorySum> sumsSince(long micros) throws RemoteException {
+        return readHistory(about(0).setSumsSinceMicros(micros)).getSumsList();
+    }
+
+    /** The next runs of a day; the first ones after an empty run, none after the last. */
+    default List<HistoryRun> runs(long day, HistoryRun after) throws RemoteException {
+        return readHistory(about(day).setRunsAfter(after)).getRunsList();
+    }
+
+    /** How full the stores were, oldest first. */
+    default List<StoreFill> fills(long firstDay) throws RemoteException {
+        return readHistory(about(firstDay).setFills(true)).getFillsList();
+    }
+
+    /** How many pieces each client has now, and its newest. */
+    default List<ClientPieces> piecesByClient() throws RemoteException {
+        return readHistory(about(0).setPieces(true)).getPiecesList();
+    }
+
+    private static ReadHistoryRequest.Builder about(long day) {
+        return ReadHistoryRequest.newBuilder().setDay(day);
+    }
+}

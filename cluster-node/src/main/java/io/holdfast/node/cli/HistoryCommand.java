@@ -1,0 +1,145 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.Outcomes;
+import io.holdfast.node.api.StoreForecast;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Shows what became of backups, by client or by day, and when the stores are full. */
+@Command(
+        name = "history",
+        description = "Show outcomes and storage by client and day; when a store is full.",
+        footer = {
+            "",
+            "Example: holdfast history",
+            "         holdfast history --client db1 --days 365",
+            "         holdfast history --stores"
+        })
+final class HistoryCommand extends ApiCommand {
+    private static final int STRIP = 28;
+
+    @Option(names = "--client", paramLabel = "CLIENT", description = "This one, day by day.")
+    private @Nullable String client;
+
+    @Option(
+            names = "--days",
+            paramLabel = "N",
+            defaultValue = "28",
+            description = "So many days of UTC, with today. Default: ${DEFAULT-VALUE}.")
+    private int days;
+
+    @Option(names = "--stores", description = "When each store is full, instead.")
+    private boolean stores;
+
+    @Override
+    int run(ClusterClient cluster, Output output) {
+        if (stores) {
+            if (client != null) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "A store is not of one client.",
+                        "Give --stores or --client.");
+            }
+            List<StoreForecast> all = cluster.read(api -> api.storeForecasts());
+            Text.Table table = new Text.Table("SITE", "STORE", ">USED", ">FREE", "FORECAST");
+            all.forEach(s ->
+                    table.row(
+                            s.site(),
+                            s.endpoint(),
+                            Text.bytes(s.usedBytes()),
+                            Text.bytes(s.freeBytes()),
+                            s.sentence()));
+            output.result(all, table.toString());
+            return ExitCode.DONE;
+        }
+        HistoryView history = cluster.read(api -> api.history(new HistoryApi.Period(client, days)));
+        if (history.unknown() != null) {
+            throw new Problem(ExitCode.FAILED, history.unknown() + ".", "See: holdfast status");
+        }
+        output.result(
+                history,
+                history.clients().isEmpty()
+                        ? "No clients yet."
+                        : (client == null ? byClient(history) : byDay(history))
+                                + summary(history.total()));
+        return ExitCode.DONE;
+    }
+
+    private String summary(Outcomes all) {
+        return "Of %s backups in %d days, %s were good (%s), %s of them at both sites."
+                .formatted(
+                        Text.count(all.due()),
+                        days,
+                        Text.count(all.good()),
+                        all.percent(),
+                        Text.count(all.atBoth()));
+    }
+
+    private static String byClient(HistoryView history) {
+        Text.Table table = table("CLIENT", ">SIZE", ">POINTS", "LAST DAYS");
+        for (HistoryView.Client c : history.clients()) {
+            String strip = c.strip().substring(Math.max(0, c.strip().length() - STRIP));
+            table.row(
+                    cells(
+                            c.name(),
+                            c.total(),
+                            Text.bytes(c.sizeBytes()),
+                            Text.count(c.points()),
+                            strip.replace('b', '#')
+                                    .replace('l', '+')
+                                    .replace('f', 'F')
+                                    .replace('m', 'M')
+                                    .replace('n', '.')));
+        }
+        return table
+                + "A day's best: # at both sites, + at one, F failed, M missed, . none was due\n";
+    }
+
+    private static String byDay(HistoryView history) {
+        Text.Table table = table("DAY (UTC)", ">AT BOTH", ">WARNED");
+        history.days().stream()
+                .dropWhile(day -> day.outcomes().due() == 0)
+                .forEach(day ->
+                        table.row(
+                                cells(
+                                        day.date(),
+                                        day.outcomes(),
+                                        Text.count(day.outcomes().atBoth()),
+                                        Text.count(day.outcomes().warned()))));
+        return table.toString();
+    }
+
+    private static Text.Table table(String first, String... more) {
+        return new Text.Table(
+                Stream.concat(
+                                Stream.of(
+                                        first,
+                                        ">GOOD",
+                                        ">FAILED",
+                                        ">MISSED",
+                                        ">CANCELLED",
+                                        ">SUCCESS",
+                                        ">STORED"),
+                                Stream.of(more))
+                        .toArray(String[]::new));
+    }
+
+    private static String[] cells(String first, Outcomes o, String... more) {
+        return Stream.concat(
+                        Stream.of(
+                                first,
+                                Text.count(o.good()),
+                                Text.count(o.failed()),
+                                Text.count(o.missed()),
+                                Text.count(o.cancelled()),
+                                o.percent(),
+                                Text.bytes(o.storedBytes())),
+                        Stream.of(more))
+                .toArray(String[]::new);
+    }
+}

@@ -1,0 +1,245 @@
+package io.holdfast.node.history;
+
+import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.catalog.CatalogHistory;
+import io.holdfast.catalog.proto.v1.ClientPieces;
+import io.holdfast.catalog.proto.v1.HistorySum;
+import io.holdfast.catalog.proto.v1.StoreFill;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.api.StoreForecast;
+import io.holdfast.node.jobs.Protector;
+import io.holdfast.node.record.Catalogs;
+import io.holdfast.node.record.Peers;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.Site;
+import java.lang.ref.SoftReference;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * Answers from this node's record and the nearest catalog database that answers. Of the last weeks, it reads only the
+ * days again that have changed. Thread-safe; blocks.
+ */
+public final class HistoryService implements HistoryApi {
+    /** How long a catalog is waited for, before the next one is asked. */
+    private static final Duration PATIENCE = Duration.ofSeconds(3);
+
+    private static final int REMEMBERED_DAYS = 31;
+
+    private final Site site;
+    private final Supplier<ClusterState> record;
+    private final Function<Endpoint, CatalogHistory> catalogs;
+    private final Supplier<List<StatusView.Store>> stores;
+    private final Predicate<JobRecord> proven;
+    private final Predicate<ClusterState> forgottenProven;
+    private final InstantSource clock;
+    private final Map<Long, SoftReference<ReadDay>> remembered = new ConcurrentHashMap<>();
+
+    private record ReadDay(long digest, List<HistorySum> sums) {}
+
+    /**
+     * @param site of this node
+     * @param stores asks the stores of both sites how full they are
+     * @param proven whether a job's piece may be shown at both sites
+     * @param forgottenProven the same of all jobs that a record has forgotten
+     */
+    HistoryService(
+            Site site,
+            Supplier<ClusterState> record,
+            Function<Endpoint, CatalogHistory> catalogs,
+            Supplier<List<StatusView.Store>> stores,
+            Predicate<JobRecord> proven,
+            Predicate<ClusterState> forgottenProven,
+            InstantSource clock) {
+        this.site = site;
+        this.record = record;
+        this.catalogs = catalogs;
+        this.stores = stores;
+        this.proven = proven;
+        this.forgottenProven = forgottenProven;
+        this.clock = clock;
+    }
+
+    /** Of a node at a site. */
+    public static HistoryService of(
+            Site site,
+            Supplier<ClusterState> record,
+            Peers peers,
+            Supplier<List<StatusView.Store>> stores,
+            Protector protector,
+            InstantSource clock) {
+        return new HistoryService(
+                site,
+                record,
+                at -> peers.catalog(at, PATIENCE),
+                stores,
+                protector::isShown,
+                protector::areForgottenShown,
+                clock);
+    }
+
+    @Override
+    public HistoryView history(Period period) {
+        if (period.days() < 1 || period.days() > Period.MOST_DAYS) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "Not a period: " + period.days() + " days",
+                    "Ask for 1 to " + Period.MOST_DAYS);
+        }
+        RecordView lookup = lookup();
+        Instant now = clock.instant();
+        List<RecordView.Client> clients =
+                (period.client() == null
+                                ? lookup.clients()
+                                : List.of(lookup.client(period.client())))
+                        .stream().filter(client -> isVisible(lookup.state(), client.id())).toList();
+        Set<Endpoint> silent = new LinkedHashSet<>();
+        Optional<Tally> sums =
+                first(lookup, silent, database -> tally(database, clients, period.days(), now));
+        Tally tally = sums.orElseGet(() -> new Tally(clients, 0, 0));
+        Standings standings =
+                new Standings(
+                        lookup,
+                        proven,
+                        forgottenProven.test(lookup.state()),
+                        pieces(lookup, silent),
+                        now);
+        return new HistoryView(
+                sums.isPresent()
+                        ? null
+                        : "No catalog answers: "
+                                + silent.stream()
+                                        .map(Endpoint::toString)
+                                        .collect(Collectors.joining(", ")),
+                clients.stream()
+                        .map(client -> standings.of(client, tally.of(client.id())))
+                        .sorted(Standings.WORST_FIRST)
+                        .toList(),
+                tally.days());
+    }
+
+    @Override
+    public List<StoreForecast> storeForecasts() {
+        Instant now = clock.instant();
+        Optional<List<StoreFill>> fills =
+                first(lookup(), new HashSet<>(), database -> database.fills(Growth.firstDay(now)));
+        return stores.get().stream()
+                .map(store ->
+                        fills.map(all -> Growth.forecast(store, all, now))
+                                .orElseGet(() -> Growth.unknown(store, "no catalog answers")))
+                .toList();
+    }
+
+    /** Whether the caller may see a client. Sums cannot be narrowed afterwards, so they are made of these alone. */
+    public static boolean isVisible(ClusterState state, UUID client) {
+        return Caller.current()
+                .map(Caller::rights)
+                .map(rights ->
+                        rights.may(Permission.VIEW)
+                                || state.resource(client)
+                                        .filter(r -> rights.may(Permission.VIEW, r.resource()))
+                                        .isPresent())
+                .orElse(true);
+    }
+
+    /** Refuses while this node has no record: that is not a cluster without clients. */
+    private RecordView lookup() {
+        RecordView lookup = RecordView.in(record.get());
+        var _ = lookup.mbr();
+        return lookup;
+    }
+
+    private Site nearest(RecordView lookup) {
+        return site == Site.WITNESS ? lookup.state().epoch().site() : site;
+    }
+
+    private interface Question<T> {
+        T ask(CatalogHistory database) throws RemoteException;
+    }
+
+    /** The first answer; whoever gives none is added to {@code silent}. */
+    private <T> Optional<T> first(RecordView lookup, Set<Endpoint> silent, Question<T> question) {
+        for (Endpoint at : Chronicle.databases(lookup, nearest(lookup))) {
+            try {
+                return Optional.of(question.ask(catalogs.apply(at)));
+            } catch (RemoteException e) {
+                silent.add(at);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Tally tally(
+            CatalogHistory database, List<RecordView.Client> clients, int days, Instant now)
+            throws RemoteException {
+        long micros = now.toEpochMilli() * 1000;
+        long today = CatalogHistory.day(micros);
+        Tally tally = new Tally(clients, today, days);
+        if (clients.size() == 1) {
+            database.sums(clients.getFirst().id(), tally.firstDay()).forEach(tally::addDay);
+        } else {
+            for (var day : database.digests(tally.firstDay()).entrySet()) {
+                sums(database, day.getKey(), day.getValue()).forEach(tally::addDay);
+                remembered.keySet().removeIf(old -> old <= today - REMEMBERED_DAYS);
+            }
+        }
+        database.sumsSince(micros - CatalogHistory.DAY_MICROS).forEach(tally::addLast24h);
+        return tally;
+    }
+
+    private List<HistorySum> sums(CatalogHistory database, long day, long digest)
+            throws RemoteException {
+        ReadDay known =
+                Optional.ofNullable(remembered.get(day)).map(SoftReference::get).orElse(null);
+        if (known == null || known.digest() != digest) {
+            known = new ReadDay(digest, database.sums(day));
+            remembered.put(day, new SoftReference<>(known));
+        }
+        return known.sums();
+    }
+
+    /** Of all catalogs of the nearest site; empty when one is silent. */
+    private Optional<Map<String, ClientPieces>> pieces(RecordView lookup, Set<Endpoint> silent) {
+        List<Endpoint> all = Peers.at(lookup, lookup.catalogAddresses(), nearest(lookup));
+        if (all.isEmpty() || !Collections.disjoint(all, silent)) {
+            return Optional.empty();
+        }
+        return Optional.of(Catalogs.ask(all, at -> catalogs.apply(at).piecesByClient()))
+                .filter(asked -> asked.silent().isEmpty())
+                .map(asked ->
+                        asked.found().stream()
+                                .collect(
+                                        Collectors.toMap(
+                                                ClientPieces::getClient,
+                                                p -> p,
+                                                HistoryService::together)));
+    }
+
+    /** Of a client that has changed its catalog. */
+    private static ClientPieces together(ClientPieces one, ClientPieces other) {
+        return (one.getNewestMicros() > other.getNewestMicros() ? one : other)
+                .toBuilder().setPieces(one.getPieces() + other.getPieces()).build();
+    }
+}

@@ -1,0 +1,115 @@
+package io.holdfast.node.history;
+
+import io.holdfast.catalog.proto.v1.HistoryRun;
+import io.holdfast.catalog.proto.v1.HistoryRun.Outcome;
+import io.holdfast.node.jobs.Scheduler;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.node.view.ScheduledBackups;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Uuid7;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/** What the record has to tell the history. Pure. */
+final class Runs {
+    private Runs() {}
+
+    /** How a job counts. A restore does not, nor a backup that runs or goes on as another job. */
+    static Optional<Outcome> outcome(JobRecord job) {
+        if (!job.kind().equals("backup")) {
+            return Optional.empty();
+        }
+        return switch (job.state()) {
+            case OPEN, CHECKPOINTED -> Optional.empty();
+            case CANCELLED -> Optional.of(Outcome.CANCELLED);
+            case FAILED -> Optional.of(Outcome.FAILED);
+            case COMPLETE -> Optional.of(made(job, Outcome.GOOD, Outcome.GOOD_AT_BOTH));
+            case COMPLETE_WITH_WARNINGS ->
+                    Optional.of(made(job, Outcome.WARNED, Outcome.WARNED_AT_BOTH));
+        };
+    }
+
+    private static Outcome made(JobRecord job, Outcome atOne, Outcome atBoth) {
+        if (job.row().filter(JobRecord::isWhole).isEmpty()) {
+            return Outcome.FAILED;
+        }
+        return job.isProtected() ? atBoth : atOne;
+    }
+
+    static HistoryRun of(JobRecord job, Outcome outcome) {
+        return run(job.client(), job.id(), job.openedMicros(), outcome)
+                .setStoredBytes(job.totals().bytesStored())
+                .build();
+    }
+
+    private static HistoryRun.Builder run(UUID client, UUID job, long micros, Outcome outcome) {
+        return HistoryRun.newBuilder()
+                .setClient(client.toString())
+                .setJob(job.toString())
+                .setMicros(micros)
+                .setOutcome(outcome);
+    }
+
+    /**
+     * The starts after one moment and until another that have no job, each under the id that its job would have. Nothing
+     * is said of the time before a client's plan last changed, nor of that whose jobs are forgotten.
+     */
+    static Stream<HistoryRun> missed(RecordView record, Instant after, Instant until) {
+        ClusterState state = record.state();
+        long known = state.keepsJobsFrom().map(JobRecord::openedMicros).orElse(0L);
+        Instant from = Instant.ofEpochMilli(Math.max(after.toEpochMilli(), known / 1000));
+        Map<String, List<Instant>> starts = new HashMap<>();
+        return record.clients().stream()
+                .filter(client -> !client.view().retired())
+                .flatMap(client ->
+                        missed(
+                                record,
+                                client,
+                                starts.computeIfAbsent(
+                                        client.view().group(),
+                                        _ -> starts(record, client, from, until))));
+    }
+
+    private static Stream<HistoryRun> missed(
+            RecordView record, RecordView.Client client, List<Instant> starts) {
+        long planned = starts.isEmpty() ? 0 : plannedMicros(record, client);
+        return starts.stream()
+                .map(Instant::toEpochMilli)
+                .filter(due -> due * 1000 > planned)
+                .map(due -> Scheduler.jobId(client.id(), due))
+                .filter(job -> record.state().job(job).isEmpty())
+                .map(job ->
+                        run(client.id(), job, Uuid7.epochMillis(job) * 1000, Outcome.MISSED)
+                                .build());
+    }
+
+    private static List<Instant> starts(
+            RecordView record, RecordView.Client client, Instant after, Instant until) {
+        return Scheduler.schedule(record, client).stream()
+                .flatMap(schedule ->
+                        Stream.iterate(
+                                Scheduler.due(schedule, after, until),
+                                Optional::isPresent,
+                                last -> Scheduler.due(schedule, last.orElseThrow(), until)))
+                .map(Optional::orElseThrow)
+                .toList();
+    }
+
+    private static long plannedMicros(RecordView record, RecordView.Client client) {
+        ClusterState state = record.state();
+        return Stream.of(
+                        state.resource(client.id()),
+                        state.resource(Resource.Type.GROUP, client.view().group()),
+                        state.resource(Resource.Type.SCHEDULE, record.group(client).schedule()))
+                .flatMap(Optional::stream)
+                .mapToLong(r -> state.replannedMicros(r.resource().id()))
+                .reduce(ScheduledBackups.addedMicros(client.id()), Math::max);
+    }
+}

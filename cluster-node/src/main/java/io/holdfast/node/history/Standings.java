@@ -1,0 +1,169 @@
+package io.holdfast.node.history;
+
+import io.holdfast.catalog.proto.v1.ClientPieces;
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.jobs.RecoveryTime;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.node.view.Needs;
+import io.holdfast.node.view.ScheduledBackups;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.Expiry;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.ClientResource;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** What each client can be restored to now. Pure; made by a few looks at each job of the record. */
+final class Standings {
+    /** Who needs somebody, then who has no backup, then one at one site; of equals the critical, and the less reliable. */
+    static final Comparator<HistoryView.Client> WORST_FIRST =
+            Comparator.comparing(HistoryView.Client::retired)
+                    .thenComparing(c -> c.trouble() == null)
+                    .thenComparing(c -> c.newest() != null)
+                    .thenComparing(HistoryView.Client::atBoth)
+                    .thenComparing(c -> !c.critical())
+                    .thenComparingDouble(c -> c.last7d().rate().orElse(1))
+                    .thenComparing(HistoryView.Client::name);
+
+    private final RecordView record;
+    private final Predicate<JobRecord> proven;
+    private final boolean forgottenProven;
+    private final Optional<Map<String, ClientPieces>> pieces;
+    private final Map<UUID, List<JobRecord>> made;
+    private final Map<UUID, Long> keptAlone;
+    private final Set<UUID> lost;
+    private final Function<UUID, Optional<Long>> restorable;
+    private final Map<UUID, RecoveryTime.Measured> restores;
+    private final Map<String, String> troubles = new HashMap<>();
+
+    /**
+     * @param proven whether a job's piece may be shown at both sites
+     * @param forgottenProven the same of all jobs that the record has forgotten
+     * @param pieces by the id of their client; empty when a catalog does not answer
+     */
+    Standings(
+            RecordView record,
+            Predicate<JobRecord> proven,
+            boolean forgottenProven,
+            Optional<Map<String, ClientPieces>> pieces,
+            Instant now) {
+        this.record = record;
+        this.proven = proven;
+        this.forgottenProven = forgottenProven;
+        this.pieces = pieces;
+        ClusterState state = record.state();
+        made =
+                state.jobs().stream()
+                        .filter(job -> job.row().isPresent())
+                        .collect(Collectors.groupingBy(JobRecord::client));
+        keptAlone =
+                state.expiries().stream()
+                        .filter(e -> !e.isEverywhere())
+                        .collect(Collectors.groupingBy(Expiry::client, Collectors.counting()));
+        lost = state.lostPieces();
+        restorable = ScheduledBackups.restorable(state, now);
+        restores = RecoveryTime.measurements(record);
+        for (Needs.Fact fact : ScheduledBackups.facts(record, now)) {
+            Needs.of(List.of(fact), now.toEpochMilli() * 1000)
+                    .forEach(need -> troubles.putIfAbsent(need.subject(), need.what()));
+        }
+    }
+
+    private record Point(long micros, boolean atBoth, long bytes) {}
+
+    HistoryView.Client of(RecordView.Client client, Tally.Line sums) {
+        ClientResource view = client.view();
+        List<JobRecord> jobs = made.getOrDefault(client.id(), List.of());
+        Optional<ClientPieces> listed =
+                pieces.map(all ->
+                        all.getOrDefault(
+                                client.id().toString(), ClientPieces.getDefaultInstance()));
+        Optional<Point> newest =
+                restorable.apply(client.id()).flatMap(began -> newest(began, jobs, listed));
+        long gone = 0;
+        long alone = keptAlone.getOrDefault(client.id(), 0L);
+        for (JobRecord job : jobs) {
+            if (lost.contains(job.id()) && !job.isExpired()) {
+                gone++;
+            } else if (job.isUnprotectedPiece()) {
+                alone++;
+            }
+        }
+        long points = listed.isPresent() ? Math.max(0, listed.get().getPieces() - gone) : -1;
+        if (!forgottenProven) {
+            alone = points - jobs.stream().filter(job -> !job.isExpired() && isAtBoth(job)).count();
+        }
+        RecoveryTime.Measured restore = restores.get(client.id());
+        return new HistoryView.Client(
+                client.id(),
+                view.name(),
+                view.group(),
+                record.group(client).policy(),
+                view.critical(),
+                view.retired(),
+                newest.map(p -> Moment.of(p.micros())).orElse(null),
+                newest.filter(Point::atBoth).isPresent(),
+                troubles.get("client " + view.name()),
+                points,
+                Math.clamp(alone, 0L, Math.max(0, points)),
+                newest.map(Point::bytes)
+                        .or(() -> listed.map(ClientPieces::getNewestBytes))
+                        .orElse(-1L),
+                restore == null
+                        ? null
+                        : new HistoryView.Restore(
+                                restore.takes().toMillis() / 1e3, Moment.of(restore.atMicros())),
+                sums.last24h,
+                sums.last7d,
+                sums.total,
+                new String(sums.strip));
+    }
+
+    /** @param began when the newest good backup did, which may be forgotten, expired or lost since */
+    private Optional<Point> newest(
+            long began, List<JobRecord> jobs, Optional<ClientPieces> listed) {
+        if (jobs.stream().noneMatch(job -> job.openedMicros() == began)) {
+            return listed.isEmpty()
+                    ? Optional.of(new Point(began, forgottenProven, -1))
+                    : forgotten(began, listed.get());
+        }
+        return jobs.stream()
+                .filter(job ->
+                        job.openedMicros() <= began
+                                && job.isGoodBackup()
+                                && !job.isExpired()
+                                && !lost.contains(job.id()))
+                .max(Comparator.comparingLong(JobRecord::openedMicros))
+                .map(job ->
+                        new Point(job.openedMicros(), isAtBoth(job), job.totals().sourceBytes()))
+                .or(() ->
+                        listed.filter(l ->
+                                        jobs.stream()
+                                                .allMatch(job ->
+                                                        job.openedMicros() > l.getNewestMicros()))
+                                .flatMap(l -> forgotten(began, l)));
+    }
+
+    private Optional<Point> forgotten(long began, ClientPieces listed) {
+        return RecordView.uuid(listed.getNewestId())
+                .map(piece ->
+                        new Point(
+                                Math.min(began, listed.getNewestMicros()),
+                                forgottenProven && record.state().expiry(piece).isEmpty(),
+                                listed.getNewestBytes()));
+    }
+
+    private boolean isAtBoth(JobRecord job) {
+        return proven.test(job) && record.state().expiry(job.row().orElseThrow().piece()).isEmpty();
+    }
+}

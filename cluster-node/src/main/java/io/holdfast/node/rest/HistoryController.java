@@ -1,0 +1,65 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.JobSearchApi;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.StoreForecast;
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.annotation.Controller;
+import io.micronaut.http.annotation.Get;
+import io.micronaut.http.annotation.QueryValue;
+import io.micronaut.scheduling.TaskExecutors;
+import io.micronaut.scheduling.annotation.ExecuteOn;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** What became of backups. */
+@Controller("/api/v1")
+@ExecuteOn(TaskExecutors.BLOCKING)
+class HistoryController {
+    private final NodeApi api;
+
+    HistoryController(NodeApi api) {
+        this.api = api;
+    }
+
+    /** How each client stands, and its outcomes day by day. */
+    @Get("/history")
+    HistoryView history(
+            HttpRequest<?> request,
+            @QueryValue @Nullable String client,
+            @QueryValue(defaultValue = "28") int days) {
+        return Calls.as(request, () -> api.history(new HistoryApi.Period(client, days)));
+    }
+
+    /** When each store is full. */
+    @Get("/history/stores")
+    List<StoreForecast> stores(HttpRequest<?> request) {
+        return Calls.as(request, api::storeForecasts);
+    }
+
+    /** Jobs that the record still has, 50 at a time, with counts. */
+    @Get("/history/jobs")
+    JobSearchApi.Found jobs(
+            HttpRequest<?> request,
+            @QueryValue @Nullable String text,
+            @QueryValue @Nullable String client,
+            @QueryValue @Nullable String kind,
+            @QueryValue @Nullable String outcome,
+            @QueryValue(defaultValue = "0") long from,
+            @QueryValue @Nullable Long until,
+            @QueryValue(defaultValue = "0") int skip) {
+        var search = new JobSearchApi.Search(text, client, kind, outcome, from, until, skip);
+        return Calls.as(request, () -> api.searchJobs(search));
+    }
+
+    /** How one job went, or goes. */
+    @NodesToo("shows an operator what the leader has heard")
+    @Get("/jobs/{id}/course")
+    JobSearchApi.Course course(HttpRequest<?> request, String id) {
+        UUID job = Calls.uuid("job", id);
+        return Calls.as(request, () -> api.jobCourse(job));
+    }
+}

@@ -1,0 +1,299 @@
+package io.holdfast.node.history;
+
+import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.catalog.CatalogDatabase;
+import io.holdfast.catalog.CatalogDatabaseConfig;
+import io.holdfast.catalog.CatalogException;
+import io.holdfast.catalog.CatalogHistory;
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.catalog.proto.v1.AddHistoryRequest;
+import io.holdfast.catalog.proto.v1.HistoryRun;
+import io.holdfast.catalog.proto.v1.ReadHistoryReply;
+import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
+import io.holdfast.catalog.proto.v1.StoreFill;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.Outcomes;
+import io.holdfast.node.api.Recoverability;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.Scheduler;
+import io.holdfast.node.record.TestCluster;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Rights;
+import io.holdfast.standard.Site;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import static org.assertj.core.api.Assertions.assertThat;
+import static io.holdfast.node.record.TestCluster.CRIT;
+
+/** Real catalog databases of two sites, and the record as a value. */
+class HistoryTest {
+    @TempDir Path temp;
+
+    private final List<Database> all = new ArrayList<>();
+    private TestCluster cluster = TestCluster.create();
+    private final InstantSource clock = () -> Instant.ofEpochMilli(cluster.now() / 1000);
+    private Database local;
+    private Database dr;
+    private Chronicle leader = newLeader();
+    private long used;
+
+    private final class Database implements CatalogHistory {
+        final CatalogDatabase sql;
+        boolean dead;
+        int writes;
+
+        Database() throws IOException {
+            sql =
+                    CatalogDatabase.open(
+                            CatalogDatabaseConfig.embedded(Files.createTempDirectory(temp, "c")));
+            all.add(this);
+        }
+
+        @Override
+        public void addHistory(List<HistoryRun> runs, List<StoreFill> fills)
+                throws RemoteException {
+            writes++;
+            var _ =
+                    answer(() ->
+                            sql.addHistory(
+                                    cluster.state().epoch(),
+                                    AddHistoryRequest.newBuilder()
+                                            .addAllRuns(runs)
+                                            .addAllFills(fills)
+                                            .build()));
+        }
+
+        @Override
+        public ReadHistoryReply readHistory(ReadHistoryRequest.Builder question)
+                throws RemoteException {
+            return answer(() -> sql.readHistory(question.build()));
+        }
+
+        private <T> T answer(Callable<T> call) throws RemoteException {
+            if (dead) {
+                throw new RemoteException.Unknown("dead", new IOException());
+            }
+            try {
+                return call.call();
+            } catch (Exception e) {
+                throw new AssertionError(e);
+            }
+        }
+    }
+
+    @BeforeEach
+    void open() throws IOException {
+        local = new Database();
+        dr = new Database();
+        // These clients' ids tell no time of birth: their plan begins here.
+        cluster.set(TestCluster.NIGHTLY, Map.of("cron", "0 2 * * *"));
+    }
+
+    @AfterEach
+    void close() {
+        all.forEach(database -> database.sql.close());
+    }
+
+    private CatalogHistory at(Endpoint endpoint) {
+        return endpoint.host().startsWith("127.10.") ? local : dr;
+    }
+
+    private List<StatusView.Store> stores() {
+        return List.of(new StatusView.Store("local", TestCluster.STORAGE, true, used, 0, 10_000));
+    }
+
+    private Chronicle newLeader() {
+        return new Chronicle(() -> cluster.state(), this::at, this::stores, clock);
+    }
+
+    private HistoryService node(Site site) {
+        return new HistoryService(
+                site,
+                () -> cluster.state(),
+                this::at,
+                this::stores,
+                JobRecord::isProtected,
+                _ -> true,
+                clock);
+    }
+
+    private HistoryView.Client crit(Site site) {
+        return node(site).history(new HistoryApi.Period("crit", 4)).clients().getFirst();
+    }
+
+    private void roundAfter(Duration time) {
+        cluster.pass(time);
+        leader.round();
+    }
+
+    private JobRecord backUp(int number) throws CatalogException {
+        JobRecord job = cluster.complete(cluster.backup(CRIT, number));
+        local.sql.record(
+                TestCluster.FIRST,
+                new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow()));
+        return job;
+    }
+
+    @Test
+    void aRunCountsOnceWhoeverLeadsAndOutlivesItsPiece() throws Exception {
+        HistoryService node = node(Site.DR);
+        JobRecord good = backUp(1);
+        cluster.end(cluster.backup(CRIT, 2), JobState.FAILED, "no");
+        cluster.complete(cluster.backup(CRIT, 3), 1, Map.of(JobRecord.LACKS, "/data"));
+        leader.round();
+        assertThat(node.history(HistoryApi.Period.MONTH).total())
+                .isEqualTo(new Outcomes(1, 0, 0, 2, 0, 0, 500));
+
+        cluster.expire(cluster.markProtected(good));
+        leader.round();
+        newLeader().round();
+        assertThat(node.history(HistoryApi.Period.MONTH).total())
+                .isEqualTo(new Outcomes(1, 1, 0, 2, 0, 0, 500))
+                .isEqualTo(crit(Site.LOCAL).last24h());
+
+        int writes = local.writes;
+        roundAfter(Duration.ofMinutes(10));
+        assertThat(local.writes).as("a quiet leader writes nothing").isEqualTo(writes);
+    }
+
+    @Test
+    void bothSidesOfAForkComeTogetherAndFillANewDatabase() throws Exception {
+        JobRecord running = cluster.backup(CRIT, 1);
+        TestCluster forked = cluster.failover(new Epoch(2, Site.DR));
+        dr.dead = true;
+        cluster.complete(running);
+        cluster.end(cluster.backup(CRIT, 2), JobState.FAILED, "DR never hears of it");
+        leader.round();
+
+        cluster = forked;
+        dr.dead = false;
+        local.dead = true;
+        leader = newLeader();
+        cluster.complete(cluster.backup(CRIT, 3));
+        leader.round();
+        assertThat(crit(Site.DR).total()).isEqualTo(new Outcomes(1, 0, 0, 0, 0, 1, 250));
+
+        local.dead = false;
+        roundAfter(Duration.ofMinutes(1));
+        Outcomes together = new Outcomes(2, 0, 0, 1, 0, 0, 500);
+        assertThat(List.of(crit(Site.DR).total(), crit(Site.LOCAL).total())).containsOnly(together);
+
+        dr = new Database();
+        roundAfter(Duration.ofMinutes(1));
+        assertThat(crit(Site.DR).total()).isEqualTo(together);
+    }
+
+    @Test
+    void whatNobodyStartedIsMissedUntilItIsMadeUpFor() {
+        roundAfter(Duration.ofDays(3));
+        assertThat(crit(Site.DR).strip()).isEqualTo("nmmm");
+        assertThat(crit(Site.DR).last24h().missed()).isOne();
+        assertThat(crit(Site.DR).trouble()).contains("was missed");
+
+        UUID id = Scheduler.jobId(CRIT, Instant.parse("2023-11-17T02:00:00Z").toEpochMilli());
+        cluster.complete(
+                cluster.open(
+                        JobPlanner.backup(
+                                cluster.lookup(),
+                                cluster.lookup().client("crit"),
+                                id,
+                                TestCluster.pieceId(1)),
+                        "backup",
+                        CRIT,
+                        "full"));
+        cluster.set(TestCluster.NIGHTLY, Map.of("cron", "0 * * * *"));
+        new Chronicle(() -> cluster.reread().state(), this::at, this::stores, clock).round();
+
+        assertThat(crit(Site.DR).strip()).isEqualTo("nmml");
+        assertThat(crit(Site.DR).total().missed())
+                .as("a new plan misses nothing of the past")
+                .isEqualTo(2);
+        assertThat(node(Site.DR).history(HistoryApi.Period.MONTH).clients())
+                .extracting(HistoryView.Client::name)
+                .containsExactly("noncrit", "crit");
+    }
+
+    @Test
+    void theSentenceFollowsWhatCanBeRestoredAndSilenceIsNamed() throws Exception {
+        assertThat(sentence()).startsWith("Cannot be restored");
+        JobRecord first = backUp(1);
+        assertThat(sentence())
+                .startsWith("Can be restored to one point, 22:13 UTC today, at one site only.");
+        cluster.markProtected(first);
+        roundAfter(Duration.ofMinutes(10));
+        JobRecord second = backUp(2);
+        assertThat(sentence())
+                .contains(
+                        "any of 2 points up to 22:23 UTC today; the newest is at one site only, 1 point at both.");
+        cluster.markProtected(second);
+        assertThat(sentence()).contains(", at both sites. No recent restore");
+        cluster.expireAt(Site.LOCAL, first);
+        assertThat(sentence()).contains("at both sites but for 1 point.");
+
+        local.dead = true;
+        assertThat(crit(Site.LOCAL).total().good()).as("from the other site").isOne();
+        dr.dead = true;
+        cluster.expire(second);
+        leader.round();
+        assertThat(node(Site.LOCAL).history(HistoryApi.Period.MONTH).unknown())
+                .contains("127.50.4.4:9873");
+        assertThat(sentence())
+                .startsWith("Can be restored up to 22:13 UTC today, at one site only.");
+
+        dr.dead = false;
+        leader.round();
+        assertThat(crit(Site.DR).total().good()).isEqualTo(2);
+    }
+
+    private String sentence() {
+        return Recoverability.of(crit(Site.LOCAL), clock.instant().atZone(ZoneId.of("UTC"))).text();
+    }
+
+    @Test
+    void aStoreIsFullWhenItsGrowthHasUsedUpWhatIsFree() {
+        leader.round();
+        used = 50_000;
+        roundAfter(Duration.ofDays(1));
+        assertThat(node(Site.DR).storeForecasts().getFirst().sentence()).startsWith("Not known");
+        used += 2_000;
+        roundAfter(Duration.ofDays(2));
+        assertThat(node(Site.DR).storeForecasts().getFirst().sentence())
+                .isEqualTo("Full about 27 November 2023, at 1.0 kB a day as in the last 2 days");
+        used = 40_000;
+        assertThat(node(Site.DR).storeForecasts().getFirst().full()).isNull();
+    }
+
+    @Test
+    void sumsAreOfTheClientsThatTheCallerMaySee() throws Exception {
+        backUp(1);
+        leader.round();
+        for (var seen : Map.of("daily", 1L, "web", 0L).entrySet()) {
+            Caller caller =
+                    Caller.operator("eve", Rights.parse("viewer:group=" + seen.getKey()), "");
+            HistoryView view =
+                    ScopedValue.where(Caller.CURRENT, caller)
+                            .call(() -> node(Site.LOCAL).history(HistoryApi.Period.MONTH));
+            assertThat(view.days().getLast().outcomes().good()).isEqualTo(seen.getValue());
+        }
+    }
+}

@@ -1,0 +1,20 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.node.api.JobSearchApi;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+
+class SamplesTest {
+    @Test
+    void aLongJobKeepsFewFromItsBeginningToItsEnd() {
+        Samples samples = new Samples();
+        for (long second = 0; second <= 6400; second++) {
+            samples.add(new JobSearchApi.Sample(second * 1000, second, 0));
+        }
+        assertThat(samples.all())
+                .hasSize(101)
+                .extracting(JobSearchApi.Sample::bytesRead)
+                .startsWith(0L, 64L)
+                .endsWith(6336L, 6400L);
+    }
+}

@@ -1,0 +1,29 @@
+package io.holdfast.node.api;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What became of backups, and where that leads: a part of {@link NodeApi}. Every node answers, also without a leader. */
+public interface HistoryApi {
+    /** How each client stands, and its outcomes day by day. */
+    @Route("GET /history?client&days")
+    HistoryView history(Period period);
+
+    /** When each store of both sites is full. */
+    @Route("GET /history/stores")
+    List<StoreForecast> storeForecasts();
+
+    /**
+     * Whose history, and how much of it.
+     *
+     * @param client a name or id; absent for all
+     * @param days of UTC, today among them; 1 to {@value #MOST_DAYS}
+     */
+    record Period(@Nullable String client, int days) {
+        /** Ten years. */
+        public static final int MOST_DAYS = 3660;
+
+        /** 30 days of all clients. */
+        public static final Period MONTH = new Period(null, 30);
+    }
+}

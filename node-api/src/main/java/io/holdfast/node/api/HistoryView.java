@@ -1,0 +1,86 @@
+package io.holdfast.node.api;
+
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How clients stand, and what became of their backups in a period.
+ *
+ * @param unknown why the outcomes are not known; they are all 0 then. Absent when they are known
+ * @param clients the worst first
+ * @param days of these clients together, oldest first; empty when unknown
+ */
+public record HistoryView(@Nullable String unknown, List<Client> clients, List<Day> days) {
+    /** Copies the lists. */
+    public HistoryView {
+        clients = List.copyOf(clients);
+        days = List.copyOf(days);
+    }
+
+    /** Of all these clients, in the last 24 hours. */
+    public Outcomes last24h() {
+        return sum(Client::last24h);
+    }
+
+    /** Of all these clients, today and on the six days before. */
+    public Outcomes last7d() {
+        return sum(Client::last7d);
+    }
+
+    /** Of all these clients, in the whole period. */
+    public Outcomes total() {
+        return sum(Client::total);
+    }
+
+    private Outcomes sum(Function<Client, Outcomes> which) {
+        return clients.stream().map(which).reduce(Outcomes.NONE, Outcomes::plus);
+    }
+
+    /** One day of UTC, as in {@code 2026-12-24}. */
+    public record Day(String date, Outcomes outcomes) {}
+
+    /**
+     * One client.
+     *
+     * @param id of its resource
+     * @param name its name
+     * @param group its group
+     * @param policy the policy of that
+     * @param critical whether business goes on at DR only with it
+     * @param retired whether it is backed up no more
+     * @param newest when the newest good backup began that can be restored; absent when there is none
+     * @param atBoth whether that one is proven at both sites
+     * @param trouble what needs somebody, in a sentence without its full stop; absent when nothing does
+     * @param points how many backups it has; -1 when a catalog does not answer
+     * @param pointsAtOneSite of these, not proven at both sites
+     * @param sizeBytes of the sources in its newest backup; -1 when unknown
+     * @param restore how long a whole restore takes; absent when none of the recent jobs tells
+     * @param last24h outcomes of the last 24 hours
+     * @param last7d of today and the six days before
+     * @param total of the whole period
+     * @param strip the {@link Outcomes#letter} of each day, oldest first; empty when unknown
+     */
+    public record Client(
+            UUID id,
+            String name,
+            String group,
+            String policy,
+            boolean critical,
+            boolean retired,
+            @Nullable Moment newest,
+            boolean atBoth,
+            @Nullable String trouble,
+            long points,
+            long pointsAtOneSite,
+            long sizeBytes,
+            @Nullable Restore restore,
+            Outcomes last24h,
+            Outcomes last7d,
+            Outcomes total,
+            String strip) {}
+
+    /** How many seconds a whole restore takes, as the one shows that began at {@code measured}. */
+    public record Restore(double seconds, Moment measured) {}
+}

@@ -1,0 +1,104 @@
+package io.holdfast.node.api;
+
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * What a client can be restored to, where and how fast, in the words that every page and command uses. Pure.
+ *
+ * @param parts of the text; every second one, from the second on, is what matters most
+ */
+public record Recoverability(List<String> parts) {
+    /** Copies the list. */
+    public Recoverability {
+        parts = List.copyOf(parts);
+    }
+
+    /** Of a client, with times in the zone of {@code now}. */
+    public static Recoverability of(HistoryView.Client client, ZonedDateTime now) {
+        return new Recoverability(List.of(marked(client, now).split("\\*", -1)));
+    }
+
+    /** All of it. */
+    public String text() {
+        return String.join("", parts);
+    }
+
+    private static String marked(HistoryView.Client client, ZonedDateTime now) {
+        Moment newest = client.newest();
+        if (newest == null) {
+            return client.points() > 0
+                    ? "*Can be restored only in part*: no backup is known to have all of its sources."
+                    : "*Cannot be restored*: it has no good backup.";
+        }
+        String when = format("HH:mm z ", newest, now) + day(newest, now);
+        String points =
+                client.points() > 1
+                        ? String.format(
+                                Locale.ROOT,
+                                "to any of *%,d points up to %s*",
+                                client.points(),
+                                when)
+                        : client.points() == 1
+                                ? "to *one point, " + when + "*"
+                                : "up to *" + when + "*";
+        HistoryView.Restore restore = client.restore();
+        return "Can be restored "
+                + points
+                + where(client)
+                + (restore == null
+                        ? " No recent restore tells how long a whole one takes."
+                        : " A whole restore takes about *"
+                                + span(restore.seconds())
+                                + "*, measured "
+                                + day(restore.measured(), now)
+                                + ".");
+    }
+
+    private static String where(HistoryView.Client client) {
+        long alone = client.pointsAtOneSite();
+        if (client.atBoth()) {
+            return alone == 0
+                    ? ", at *both sites*."
+                    : ", at *both sites* but for " + count(alone, "point") + ".";
+        }
+        return alone >= client.points()
+                ? ", at *one site only*."
+                : "; *the newest is at one site only*, "
+                        + count(client.points() - Math.max(1, alone), "point")
+                        + " at both.";
+    }
+
+    private static String day(Moment at, ZonedDateTime now) {
+        LocalDate day = zoned(at, now).toLocalDate();
+        if (day.equals(now.toLocalDate())) {
+            return "today";
+        }
+        return "on " + format(day.getYear() == now.getYear() ? "d MMMM" : "d MMMM uuuu", at, now);
+    }
+
+    private static String format(String pattern, Moment at, ZonedDateTime now) {
+        return DateTimeFormatter.ofPattern(pattern, Locale.ENGLISH).format(zoned(at, now));
+    }
+
+    private static ZonedDateTime zoned(Moment at, ZonedDateTime now) {
+        return Instant.ofEpochMilli(at.micros() / 1000).atZone(now.getZone());
+    }
+
+    private static String span(double seconds) {
+        if (seconds < 120) {
+            return count(Math.max(1, Math.round(seconds)), "second");
+        }
+        return seconds < 3 * 3600
+                ? count(Math.round(seconds / 60), "minute")
+                : count(Math.round(seconds / 3600), "hour");
+    }
+
+    private static String count(long number, String thing) {
+        return String.format(Locale.ROOT, "%,d %s%s", number, thing, number == 1 ? "" : "s");
+    }
+}
