@@ -1,6 +1,7 @@
 package io.holdfast.standard;
 
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /**
@@ -10,8 +11,9 @@ import java.util.UUID;
  * @param name as in the certificate; unique
  * @param until when the certificate ends, {@code 2028-12-17T19:00:00Z}
  * @param enrolledBy the operator who made it; of the first one, itself
+ * @param rights what the certificate was made with
  */
-public record OperatorResource(String name, String until, String enrolledBy) {
+public record OperatorResource(String name, String until, String enrolledBy, Rights rights) {
     /** Checks every field. */
     public OperatorResource {
         ResourceInfo.require("operator name", name);
@@ -19,15 +21,29 @@ public record OperatorResource(String name, String until, String enrolledBy) {
         ResourceInfo.require("who enrolled an operator", enrolledBy);
     }
 
+    /** An administrator. */
+    public OperatorResource(String name, String until, String enrolledBy) {
+        this(name, until, enrolledBy, Rights.ADMINISTRATOR);
+    }
+
     /** Reads a resource. @throws FormatException naming the resource and the key */
     public static OperatorResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.OPERATOR);
-        return new OperatorResource(resource.name(), info.text("until"), info.text("enrolledBy"));
+        return new OperatorResource(
+                resource.name(),
+                info.text("until"),
+                info.text("enrolledBy"),
+                info.optional("rights")
+                        .map(text -> info.parse("rights", text, Rights::parse))
+                        .orElse(Rights.ADMINISTRATOR));
     }
 
     /** The resource of this view. */
     public Resource toResource(UUID id) {
-        return ResourceInfo.resource(
-                id, Resource.Type.OPERATOR, name, Map.of("until", until, "enrolledBy", enrolledBy));
+        Map<String, String> info = new TreeMap<>(Map.of("until", until, "enrolledBy", enrolledBy));
+        if (!rights.isAdministrator()) {
+            info.put("rights", rights.toString());
+        }
+        return ResourceInfo.resource(id, Resource.Type.OPERATOR, name, info);
     }
 }

@@ -72,6 +72,10 @@ public record Resource(
         REHEARSAL,
         /** An agent, node or operator who may join, once. */
         INVITATION,
+        /** What waits, or has waited, for a second person. */
+        APPROVAL,
+        /** The people of whom two must agree to what destroys; there is at most one. */
+        FOUR_EYES,
         /** Somebody with an operator's certificate. */
         OPERATOR,
         /** Who is told what, and how. */

@@ -93,6 +93,7 @@ public final class ResourceFields {
                     case CATALOG -> CatalogResource.of(resource).toResource(id);
                     case REPLICATION -> ReplicationResource.of(resource).toResource(id);
                     case DOMAIN_KEY -> DomainKeyResource.of(resource).toResource(id);
+                    case APPROVAL, FOUR_EYES -> resource;
                     case REHEARSAL -> RehearsalResource.of(resource).toResource(id);
                     case OPERATOR -> OperatorResource.of(resource).toResource(id);
                     case INVITATION, REVOCATION -> resource;

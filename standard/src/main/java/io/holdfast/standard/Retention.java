@@ -78,6 +78,19 @@ public record Retention(
                 .orElse(false);
     }
 
+    /** Whether the words alone say that this keeps every piece which {@code other} does: no clause is less. */
+    public boolean keepsAllOf(Retention other) {
+        if (forever() || other.forever()) {
+            return forever();
+        }
+        return keepFor.orElse(Duration.ZERO).compareTo(other.keepFor.orElse(Duration.ZERO)) >= 0
+                && last >= other.last
+                && daily >= other.daily
+                && weekly >= other.weekly
+                && monthly >= other.monthly
+                && yearly >= other.yearly;
+    }
+
     /** Reads the text form. @throws FormatException naming the clause */
     public static Retention parse(String text) {
         if (text.strip().equals("forever")) {

@@ -235,6 +235,11 @@ public record Rights(List<Held> roles) {
         return roles.stream().anyMatch(h -> h.gives(permission));
     }
 
+    /** Whether more is allowed than to look and to restore: only then four eyes concern somebody. */
+    public boolean mayChange() {
+        return !of(Role.RESTORE_OPERATOR).covers(this);
+    }
+
     /** Whether everything is allowed. */
     public boolean isAdministrator() {
         return may(Permission.ADMINISTER);

@@ -6,6 +6,7 @@ import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Permission;
+import java.time.InstantSource;
 import java.util.function.Supplier;
 
 /**
@@ -18,7 +19,7 @@ public final class Gate {
     private Gate() {}
 
     /** A node, as far as the current caller may use it. */
-    public static NodeApi before(NodeApi node, Supplier<ClusterState> record) {
+    public static NodeApi before(NodeApi node, Supplier<ClusterState> record, InstantSource clock) {
         return Apis.answering(call -> {
             Caller caller =
                     Caller.current()
@@ -29,7 +30,9 @@ public final class Gate {
             if (caller.isNode() || caller.rights().isAdministrator()) {
                 return call.on(node);
             }
-            return RULES.answer(call, new Reach(caller, Permission.ADMINISTER, record.get(), node));
+            return RULES.answer(
+                    call,
+                    new Reach(caller, Permission.ADMINISTER, record.get(), node, clock.instant()));
         });
     }
 }

@@ -9,6 +9,7 @@ import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -23,8 +24,10 @@ final class Reach {
     private final Permission permission;
     private final ClusterState state;
     private final NodeApi api;
+    private final Instant now;
 
-    Reach(Caller caller, Permission permission, ClusterState state, NodeApi api) {
+    Reach(Caller caller, Permission permission, ClusterState state, NodeApi api, Instant now) {
+        this.now = now;
         this.caller = caller;
         this.permission = permission;
         this.state = state;
@@ -40,13 +43,21 @@ final class Reach {
         return state;
     }
 
+    String who() {
+        return caller.id();
+    }
+
+    Instant now() {
+        return now;
+    }
+
     Rights rights() {
         return caller.rights();
     }
 
     /** The same caller's reach with another permission. */
     Reach to(Permission other) {
-        return new Reach(caller, other, state, api);
+        return new Reach(caller, other, state, api, now);
     }
 
     boolean isAll() {
@@ -97,6 +108,12 @@ final class Reach {
     /** The same for the client of a data piece. Asks the catalogs. */
     NodeApi forPiece(UUID piece) {
         return when(isAll() || has(api.piece(piece).client()), "piece " + piece);
+    }
+
+    /** The same for a data piece and for the client that is to read it, where one is named. */
+    NodeApi forPiece(UUID piece, @Nullable String reader) {
+        NodeApi node = forPiece(piece);
+        return reader == null ? node : forClient(reader);
     }
 
     /** The same where it is all. */

@@ -1,12 +1,17 @@
 package io.holdfast.node.access;
 
 import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.Saved;
 import io.holdfast.standard.Permission;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.BiFunction;
@@ -45,31 +50,138 @@ final class Rules {
     private void cluster() {
         anybody("health");
 
-        whole(VIEW, "status", "metrics", "resolve", "certificates", "storages", "gc", "gcPlan");
+        scoped(VIEW, "status", Shown::status);
+        whole(VIEW, "metrics", "resolve", "certificates", "storages", "gc", "gcPlan");
         whole(VIEW, "failoverPreflight", "lossLedger", "move");
 
         whole(MAINTAIN, "verify", "collect", "testAlert");
 
-        whole(MOVE, "failover", "switchover", "autoFailover", "rehearse", "reconcileSign");
+        whole(MOVE, "failover", "switchover", "autoFailover", "rehearse");
         whole(MOVE, "storageFailover", "storageFailback", "abandonSite");
+
+        judged(
+                VIEW,
+                "reconcileReport",
+                Void.class,
+                (r, _) -> Shown.reconcile(r, r.forAll().reconcileReport()));
+        judged(
+                MOVE,
+                "reconcileSign",
+                Requests.Sign.class,
+                (r, sign) -> {
+                    Saved<ReconcileView> saved = r.api().reconcileSign(sign);
+                    return saved.with(Shown.reconcile(r, saved.result()));
+                });
+
+        whole(Permission.REVOKE, "revoke");
+
+        // Whose requests one sees, and whose yes counts, is the business of the queue.
+        anybody("approvals");
+        whole(Permission.APPROVE, "approve");
+        for (String own : List.of("reject", "joinFourEyes")) {
+            put(
+                    own,
+                    (r, call) ->
+                            call.on(
+                                    r.to(Permission.APPROVE)
+                                            .when(r.rights().mayChange(), "anybody")));
+        }
+
+        judged(
+                VIEW,
+                "resources",
+                String.class,
+                (r, type) -> Shown.resources(r, r.api().resources(type)));
+        judged(
+                VIEW,
+                "forecast",
+                Requests.Changes.class,
+                (r, changes) -> Writes.allowed(r, changes).forecast(changes));
+        for (String write : List.of("putResource", "deleteResource", "change")) {
+            put(write, Rules::write);
+        }
+        somewhere(MOVE, "reconcileApply", Rules::write);
+    }
+
+    private static Object write(Reach reach, Apis.Call call) {
+        return call.on(Writes.allowed(reach, Edits.of(call, reach.state()).orElseThrow()));
     }
 
     private void clients() {
         scoped(VIEW, "clients", r -> r.only(r.api().clients(), ClientView::id));
         scoped(VIEW, "piece", UUID.class, (r, id) -> r.forPiece(id).piece(id));
-        whole(VIEW, "jobs", "pieces", "retention", "endings", "holds");
-
-        scoped(
+        scoped(VIEW, "pieces", Requests.PieceFilter.class, Shown::pieces);
+        judged(VIEW, "jobs", Requests.JobFilter.class, Shown::jobs);
+        judged(VIEW, "job", UUID.class, (r, id) -> Shown.job(r, r.api().job(id)));
+        judged(VIEW, "cancelJob", UUID.class, Rules::cancel);
+        judged(
                 BACK_UP,
                 "startBackup",
                 Requests.Backup.class,
-                (r, b) -> r.forClient(b.client()).startBackup(b));
+                (r, b) -> Shown.job(r, r.forClient(b.client()).startBackup(b)));
+        scoped(
+                Permission.CLIENTS,
+                "certifyAgent",
+                CertificateApi.AgentToCertify.class,
+                (r, a) -> r.when(r.has(a.client()), "client " + a.client()).certifyAgent(a));
 
         scoped(RESTORE, "sealedPiece", UUID.class, (r, id) -> r.forPiece(id).sealedPiece(id));
-        whole(RESTORE, "startRestore", "ls", "job");
+        scoped(
+                RESTORE,
+                "startRestore",
+                Requests.Restore.class,
+                (r, a) -> Shown.job(r, r.forPiece(a.piece(), a.targetClient()).startRestore(a)));
+        scoped(
+                RESTORE,
+                "ls",
+                Requests.Listing.class,
+                (r, a) -> r.forPiece(a.piece(), a.via()).ls(a));
 
-        whole(HOLD, "hold", "release", "takeBack");
-        whole(EXPIRE, "expire");
+        scoped(VIEW, "retention", Shown::retention);
+        scoped(
+                VIEW,
+                "endings",
+                r -> r.api().endings().stream().filter(e -> Shown.isOwn(r, e.id())).toList());
+        scoped(
+                VIEW,
+                "holds",
+                r -> r.api().holds().stream().filter(h -> Shown.isOwn(r, h.id())).toList());
+        scoped(
+                HOLD,
+                "hold",
+                Requests.Hold.class,
+                (r, h) ->
+                        (h.piece() == null
+                                        ? r.forClient(h.client())
+                                        : r.forPiece(h.piece(), h.client()))
+                                .hold(h));
+        scoped(
+                HOLD,
+                "release",
+                Requests.Release.class,
+                (r, a) -> r.when(Shown.isOwn(r, a.hold()), "hold " + a.hold()).release(a));
+        scoped(
+                HOLD,
+                "takeBack",
+                Requests.TakeBack.class,
+                (r, a) ->
+                        r.when(a.ids().stream().allMatch(id -> Shown.isOwn(r, id)), "all of these")
+                                .takeBack(a));
+        scoped(
+                EXPIRE,
+                "expire",
+                Requests.Expire.class,
+                (r, a) -> {
+                    a.pieces().forEach(r::forPiece);
+                    return r.api().expire(a);
+                });
+    }
+
+    /** A job is stopped by whoever could have started it. */
+    private static JobView cancel(Reach any, UUID id) {
+        JobView job = any.api().job(id);
+        Reach reach = any.to(job.kind().equals("backup") ? BACK_UP : RESTORE);
+        return Shown.job(reach, reach.when(reach.has(job.client()), "job " + id).cancelJob(id));
     }
 
     // ---------------------------------------------------------------- kinds of lines
@@ -105,6 +217,18 @@ final class Rules {
 
     private void scoped(Permission permission, String name, Function<Reach, Object> within) {
         scoped(permission, name, Void.class, (reach, _) -> within.apply(reach));
+    }
+
+    /** For who has a permission somewhere, and {@code rule} is asked also where that is everywhere. */
+    private <A> void judged(
+            Permission permission,
+            String name,
+            Class<A> argument,
+            BiFunction<Reach, A, Object> rule) {
+        somewhere(
+                permission,
+                name,
+                (reach, call) -> rule.apply(reach, argument.cast(call.argument())));
     }
 
     private void somewhere(

@@ -20,6 +20,7 @@ record Notice(String kind, String subject, String what, String next) {
     static final Set<String> WARNINGS =
             Set.of(
                     "alert-fails",
+                    "approval",
                     "certificate",
                     "clock",
                     "deletion-fails",

@@ -70,6 +70,7 @@ final class Deeds {
                     "policy",
                     "hold",
                     "item",
+                    "request",
                     "piece",
                     "id");
 

@@ -43,6 +43,10 @@ final class CertificatesCommand extends ApiCommand {
         return ExitCode.DONE;
     }
 
+    static String remark(CertificateView c) {
+        return (c.endsSoon() ? "ENDS SOON " : "") + (c.problem() == null ? "" : c.problem());
+    }
+
     static String show(List<CertificateView> all) {
         Text.Table table = new Text.Table("CERTIFICATE", "OF", "SEEN BY", "UNTIL", "");
         all.stream()
@@ -56,8 +60,7 @@ final class CertificatesCommand extends ApiCommand {
                                 c.name(),
                                 c.holder(),
                                 Text.time(c.until()),
-                                (c.endsSoon() ? "ENDS SOON " : "")
-                                        + (c.problem() == null ? "" : c.problem())));
+                                remark(c)));
         return table.toString();
     }
 
@@ -173,7 +176,8 @@ final class CertificatesCommand extends ApiCommand {
                                         new OperatorResource(
                                                         old.name(),
                                                         until.toString(),
-                                                        old.enrolledBy())
+                                                        old.enrolledBy(),
+                                                        old.rights())
                                                 .toResource(r.id()),
                                         r.version());
                         var _ = cluster.write(api -> api.putResource(renewed));

@@ -400,7 +400,8 @@ final class ClusterClient implements AutoCloseable {
                 boolean final_ =
                         switch (e.kind()) {
                             case UNAVAILABLE -> false;
-                            case REFUSED, STALE_EPOCH -> node.writable();
+                            case REFUSED, STALE_EPOCH ->
+                                    node.writable() || e.isForbidden() || e.isWaiting();
                             case NOT_FOUND, USAGE, FAILED, UNKNOWN -> true;
                         };
                 if (final_) {

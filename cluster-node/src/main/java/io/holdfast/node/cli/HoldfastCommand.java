@@ -94,6 +94,7 @@ public final class HoldfastCommand implements Runnable {
                     ExpireCommand.class,
                     HoldCommand.class,
                     UndeleteCommand.class,
+                    ApprovalCommand.class,
                     GcCommand.class,
                     SiteCommand.class,
                     UpgradeCommand.class,

@@ -1,7 +1,9 @@
 package io.holdfast.node.cli;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.pki.Credentials;
+import io.holdfast.agent.tls.CertifiedRights;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.Revocations;
 import io.holdfast.node.api.ApiException;
@@ -12,10 +14,13 @@ import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.init.OperatorFolder;
 import io.holdfast.standard.OperatorResource;
+import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.Rights;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +51,8 @@ final class OperatorCommand {
                 new OperatorResource(
                                 name,
                                 certificate.getNotAfter().toInstant().toString(),
-                                cluster.context().operator())
+                                cluster.context().operator(),
+                                CertifiedRights.orNone(certificate))
                         .toResource(id);
         return cluster.write(api -> api.putResource(ResourceView.of(resource, -1)));
     }
@@ -57,12 +63,28 @@ final class OperatorCommand {
                 .findFirst();
     }
 
+    /** A misspelt scope would allow nothing, and say so only when it is needed. */
+    static void noteEmptyScopes(ClusterClient cluster, Rights rights, Output output) {
+        for (Rights.Held held : rights.roles()) {
+            Rights alone = new Rights(List.of(held));
+            if (!alone.may(Permission.VIEW)
+                    && cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                            .noneMatch(c -> alone.may(Permission.VIEW, c.toResource()))) {
+                output.note("! No client is in the scope of a " + held.title() + " yet.");
+            }
+        }
+    }
+
     /** Adds an operator. */
     @Command(
             name = "add",
             description =
-                    "Make another operator: print the line with which that person makes a key, and gets a context and the sealed issuer. Give it to that person alone.",
-            footer = {"", "Example: holdfast operator add ada --passphrase-file passphrase.txt"})
+                    "Make another operator: print the line with which that person makes a key, and gets a context; an administrator also the sealed issuer. Give it to that person alone.",
+            footer = {
+                "",
+                "Example: holdfast operator add ada --passphrase-file passphrase.txt",
+                "         holdfast operator add bob --role restore-operator:group=web"
+            })
     static final class Add extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "Stands in the audit.")
         private String name = "";
@@ -73,11 +95,21 @@ final class OperatorCommand {
                 description = "Write it all into this new folder instead, to be carried there.")
         private @Nullable Path folder;
 
+        @Option(
+                names = "--role",
+                paramLabel = "ROLE",
+                description =
+                        "viewer, restore-operator, backup-operator, dr-operator, security-officer or administrator (the default); with :group=NAME or :domain=NAME for those clients alone. May be repeated.")
+        private List<String> roles = List.of();
+
         @Mixin private Members members = new Members();
         @Mixin private Validity validity = new Validity();
 
         @Override
         int run(ClusterClient cluster, Output output) throws Exception {
+            Rights rights =
+                    roles.isEmpty() ? Rights.ADMINISTRATOR : Rights.parse(String.join(",", roles));
+            noteEmptyScopes(cluster, rights, output);
             OperatorContext context = cluster.context();
             Optional<ResourceView> before = recorded(cluster, name);
             Revocations revocations = Revoking.known(cluster);
@@ -94,7 +126,7 @@ final class OperatorCommand {
             }
             Path dir = members.clusterDir(context.clusterDir());
             Path home = folder;
-            CertificateAuthority issuer = members.open(context.clusterDir());
+            CertificateAuthority issuer = members.open(context.clusterDir()).giving(rights);
             UUID id = before.map(ResourceView::id).orElseGet(Jobs::newId);
             if (home == null) {
                 Saved<JoinLine> invited = inviting.operator(name, id, issuer, members.sealed(dir));
@@ -167,6 +199,8 @@ final class OperatorCommand {
         }
     }
 
+    private record Listed(@JsonUnwrapped CertificateView certificate, @Nullable String rights) {}
+
     /** Lists operators. */
     @Command(
             name = "list",
@@ -179,7 +213,22 @@ final class OperatorCommand {
                     cluster.read(api -> api.certificates()).stream()
                             .filter(c -> c.identity().startsWith(PeerIdentity.OPERATOR + "/"))
                             .toList();
-            output.result(operators, CertificatesCommand.show(operators));
+            Map<String, String> rights = new HashMap<>();
+            cluster.read(api -> api.resources(Resource.Type.OPERATOR.word()))
+                    .forEach(r ->
+                            rights.put(
+                                    r.name(),
+                                    OperatorResource.of(r.toResource()).rights().toString()));
+            Text.Table table = new Text.Table("CERTIFICATE", "ROLES", "UNTIL", "");
+            operators.forEach(c ->
+                    table.row(
+                            c.identity(),
+                            rights.getOrDefault(c.name(), "unknown"),
+                            Text.time(c.until()),
+                            CertificatesCommand.remark(c)));
+            output.result(
+                    operators.stream().map(c -> new Listed(c, rights.get(c.name()))).toList(),
+                    table.toString());
             return ExitCode.DONE;
         }
     }

@@ -27,6 +27,9 @@ public class Problems {
 
     /** The first words about a request that has no result: what is certainly not done, and what may be, stay apart. */
     public static String title(ApiException e) {
+        if (e.isWaiting()) {
+            return "That waits for a second person";
+        }
         return switch (e.kind()) {
             case NOT_FOUND -> "That is not here";
             case UNKNOWN -> "It is not known whether that was done";
@@ -45,10 +48,7 @@ public class Problems {
         for (Throwable cause : Throwables.getCausalChain(thrown)) {
             if (cause instanceof ApiException e) {
                 return visit.problem(
-                        HttpStatus.valueOf(e.kind().httpStatus()),
-                        title(e),
-                        e.getMessage(),
-                        e.next());
+                        HttpStatus.valueOf(e.httpStatus()), title(e), e.getMessage(), e.next());
             }
             if (cause instanceof FormatException || cause instanceof HttpException) {
                 return visit.problem(

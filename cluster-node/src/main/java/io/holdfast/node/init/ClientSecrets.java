@@ -6,6 +6,7 @@ import io.holdfast.standard.Resource;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.Base64;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -16,6 +17,13 @@ public final class ClientSecrets {
     private static final String FIELD = "clientSecret.";
 
     private ClientSecrets() {}
+
+    /** The free fields of a client that hold its secrets. */
+    public static Map<String, String> fields(Resource client) {
+        Map<String, String> secrets = new TreeMap<>(client.optional());
+        secrets.keySet().removeIf(field -> !field.startsWith(FIELD));
+        return secrets;
+    }
 
     /** The resource with the present secret of these keys. */
     public static Resource recorded(Resource client, ClientKeys keys) {

@@ -1,13 +1,17 @@
 package io.holdfast.node.init;
 
 import io.holdfast.agent.DurableFile;
+import io.holdfast.agent.tls.CertifiedRights;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.Rights;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +54,19 @@ public record Keepsakes(Map<String, String> files) {
             }
         }
         return new Keepsakes(more);
+    }
+
+    /** Those that the owner of an operator's certificate needs: the issuer to administer, the shares to add clients. */
+    public Keepsakes neededBy(X509Certificate operator) {
+        Rights rights = CertifiedRights.orNone(operator);
+        Map<String, String> needed = new HashMap<>(files);
+        needed.keySet()
+                .removeIf(path ->
+                        !rights.maySomewhere(
+                                ISSUER.contains(path)
+                                        ? Permission.ADMINISTER
+                                        : Permission.CLIENTS));
+        return new Keepsakes(needed);
     }
 
     /** Those that a node of this site gets: a witness stands in a place that is trusted less. */

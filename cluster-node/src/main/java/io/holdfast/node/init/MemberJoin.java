@@ -76,7 +76,7 @@ public final class MemberJoin {
     /** What is sealed for an operator, by the one whose context this is. */
     public static Json.Builder forOperator(
             String id, CertificateAuthority deputy, Keepsakes keepsakes, OperatorContext of) {
-        return parcel(id, deputy, keepsakes)
+        return parcel(id, deputy, keepsakes.neededBy(deputy.chain().getFirst()))
                 .put(
                         "context",
                         OperatorContext.print(

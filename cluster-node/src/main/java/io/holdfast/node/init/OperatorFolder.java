@@ -87,7 +87,7 @@ public final class OperatorFolder {
                 OperatorContext.print(cluster, clusterName, operator, "identity", ".", nodes)
                         .getBytes(StandardCharsets.UTF_8));
         credentials.save(identity);
-        keepsakes.save(home);
+        keepsakes.neededBy(credentials.chain().getFirst()).save(home);
         return context;
     }
 

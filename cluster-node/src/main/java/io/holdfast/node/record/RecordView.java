@@ -84,6 +84,13 @@ public final class RecordView {
                     policy.drMayExpireFirst());
         }
 
+        /** Whether each site surely keeps every piece that it would by {@code other}. */
+        public boolean keepsAllOf(Keeping other) {
+            return local.keepsAllOf(other.local)
+                    && dr.keepsAllOf(other.dr)
+                    && (other.drMayGoFirst || !drMayGoFirst);
+        }
+
         /** Whether one site at least never lets a piece go. */
         public boolean somewhereForever() {
             return local.forever() || dr.forever();

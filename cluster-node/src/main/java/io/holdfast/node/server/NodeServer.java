@@ -13,6 +13,8 @@ import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
+import io.holdfast.node.access.Desk;
+import io.holdfast.node.access.FourEyes;
 import io.holdfast.node.access.Gate;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.NodeApi;
@@ -447,6 +449,8 @@ final class NodeServer implements AutoCloseable {
                                 Stream.of(
                                                 pump.facts().stream(),
                                                 garbage.facts().stream(),
+                                                FourEyes.facts(
+                                                        log.state(), revocations, clock.instant()),
                                                 clerk.facts(),
                                                 copying.get().stream(),
                                                 folder.stream()
@@ -570,9 +574,11 @@ final class NodeServer implements AutoCloseable {
         parts.add(clerk.api());
         parts.add(HistoryService.of(site, log::state, peers, status::stores, protector, clock));
         parts.add(new JobSearch(log::state, api, journal, protector, clock));
+        Desk desk = Desk.of(log, api.serving());
+        NodeApi whole = Apis.of(parts.toArray());
+        FourEyes eyes = new FourEyes(config.node(), whole, desk, revocations, audit, clock);
         NodeApi gated =
-                Audited.around(
-                        Gate.before(Apis.of(parts.toArray()), log::state), audit, log::state);
+                Audited.around(Gate.before(eyes.api(), log::state, clock), audit, log::state);
         own(RestServer.start(config, tls, gated, alarms, audit));
         if (site != Site.WITNESS) {
             own(

@@ -103,7 +103,7 @@ final class ResourceService {
     }
 
     /** The resource, with each of its fields read once. */
-    private static Resource checked(ResourceView view) {
+    static Resource checked(ResourceView view) {
         try {
             Resource resource = view.toResource();
             if (resource.type() == Resource.Type.REVOCATION) {

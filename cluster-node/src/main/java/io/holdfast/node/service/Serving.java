@@ -87,6 +87,11 @@ public final class Serving {
         return acks.saved(did.lineage(), did.index(), binds, did.result());
     }
 
+    /** Writes here, in order, and says how safe that is. No policy stands in its way. */
+    public Saved<?> written(List<Command> commands) {
+        return saved(false, log.noting(() -> commands.stream().map(log::submit).toList()));
+    }
+
     /** The record for those who join. No policy stands in their way: a node may join to make it hold again. */
     Invitations.Book book() {
         return new Invitations.Book() {
@@ -103,7 +108,7 @@ public final class Serving {
             @Override
             public void write(List<Command> commands) {
                 site.tempo().stir();
-                var _ = saved(false, log.noting(() -> commands.stream().map(log::submit).toList()));
+                var _ = written(commands);
             }
         };
     }

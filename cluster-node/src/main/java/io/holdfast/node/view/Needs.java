@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -253,6 +254,9 @@ public final class Needs {
         record Kept(String storage, Site site, long sinceMicros, List<String> clients)
                 implements Fact {}
 
+        /** A request that waits for a second person; {@code what} goes on after "asks to". */
+        record Asked(UUID request, String by, String what) implements Fact {}
+
         /** What only an attacker or a broken program does. */
         record Alarm(String subject, String kind, long count, long lastMicros, String message)
                 implements Fact {}
@@ -348,6 +352,7 @@ public final class Needs {
                 case Fact.LeftOut f -> needs.add(ClientNeeds.leftOut(f));
                 case Fact.Rpo f -> needs.add(ClientNeeds.rpo(f));
                 case Fact.Rto f -> needs.add(ClientNeeds.rto(f));
+                case Fact.Asked f -> needs.add(AccessNeeds.asked(f));
                 case Fact.Kept f -> kept(f, nowMicros).ifPresent(needs::add);
                 case Fact.Alarm f -> alarm(f, nowMicros).ifPresent(needs::add);
             }

@@ -57,6 +57,7 @@ import io.holdfast.standard.NotedDeed;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.ResourceFormat;
 import io.holdfast.standard.Retention;
+import io.holdfast.standard.Rights;
 import io.holdfast.standard.Site;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -234,6 +235,10 @@ final class Targets {
                 Knock::parse,
                 new Knock(ID, token.proof(), "mark", Keys.generate(chance).getPublic()).print());
         text("release", Release::parse, "0.2", "1.10.3");
+        text(
+                "rights",
+                Rights::parse,
+                "viewer,dr-operator:domain=North%2C Africa,administrator:group=a");
         text("epoch", Epoch::parse, "3.dr", "1.local");
         text("retention", Retention::parse, "P30D, last 3, monthly 12", "P35D");
         ZonedDateTime now = ZonedDateTime.of(2026, 12, 17, 19, 0, 0, 0, ZoneOffset.UTC);

@@ -4,6 +4,7 @@ import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.pki.Credentials;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.standard.Rights;
 import java.net.http.HttpClient;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
@@ -57,6 +58,12 @@ public final class TestPki {
                                 now.minus(Duration.ofDays(1)),
                                 List.of()),
                         pair.getPrivate()));
+    }
+
+    /** An operator with these rights. */
+    public TlsMaterial operator(String name, String rights) {
+        return material(
+                issuing.giving(Rights.parse(rights)).enrol("operator", name, YEAR, List.of()));
     }
 
     private static TlsMaterial material(Credentials credentials) {

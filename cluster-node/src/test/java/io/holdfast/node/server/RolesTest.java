@@ -61,6 +61,20 @@ class RolesTest {
                 table.found(row.getKey(), cells(cluster, row.getValue()));
             }
             table.found("Raft", raft(cluster));
+            certificates.put(
+                    "lesser",
+                    Optional.of(
+                            cluster.pki.operator(
+                                    "lesser", "backup-operator,dr-operator,security-officer")));
+            for (ServedCluster.Call request : rows(cluster).values()) {
+                for (Endpoint server : cluster.servers()) {
+                    assertThat(call(cluster, server, "lesser", request))
+                            .as(
+                                    "%s for who is no administrator",
+                                    request.method().getFullMethodName())
+                            .isNotEqualTo(Outcome.LET_IN);
+                }
+            }
         }
         table.assertPublished(call -> !call.contains(" /"));
     }

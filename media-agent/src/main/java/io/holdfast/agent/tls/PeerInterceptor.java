@@ -350,6 +350,15 @@ final class PeerInterceptor implements ServerInterceptor {
             throw unauthorized(
                     "Refused " + peer + ": service " + service + " is for roles " + roles);
         }
+        if (peer.role().equals(PeerIdentity.OPERATOR) && !verified.rights().isAdministrator()) {
+            // Catalogs and storages know no scopes.
+            throw unauthorized(
+                    "Refused "
+                            + peer
+                            + ": of operators, service "
+                            + service
+                            + " is for administrators");
+        }
         if (peer.role().equals(PeerIdentity.AGENT) && !tls.revocations().isCurrent()) {
             throw Errors.status(
                     ErrorDetail.Code.UNAVAILABLE,

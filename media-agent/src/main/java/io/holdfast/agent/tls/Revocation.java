@@ -1,6 +1,7 @@
 package io.holdfast.agent.tls;
 
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Permission;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -103,7 +104,8 @@ public record Revocation(List<String> subjects, Instant until, String text) {
                                                 new ByteArrayInputStream(
                                                         Base64.getDecoder().decode(word))));
             }
-            PeerIdentity who = verifier.verify(signer, now).identity();
+            PeerVerifier.Verified verified = verifier.verify(signer, now);
+            PeerIdentity who = verified.identity();
             Signature signature = Signature.getInstance("SHA256withECDSA");
             signature.initVerify(signer.get(0));
             signature.update(
@@ -117,6 +119,17 @@ public record Revocation(List<String> subjects, Instant until, String text) {
                         "Refused the revocation of "
                                 + subjects
                                 + ": no operator of this cluster has signed it");
+            }
+            boolean ofServers = !subjects.stream().allMatch(s -> s.matches("(agent|operator)/.*"));
+            if (!verified.rights().may(ofServers ? Permission.ADMINISTER : Permission.REVOKE)) {
+                throw new CertificateException(
+                        "Refused the revocation of "
+                                + subjects
+                                + ": "
+                                + who.id()
+                                + " ("
+                                + verified.rights().title()
+                                + ") may not revoke them");
             }
             return new Revocation(subjects, Instant.parse(words[2]), text);
         } catch (CertificateException e) {

@@ -1,8 +1,10 @@
 package io.holdfast.agent.wire;
 
 import com.google.protobuf.ByteString;
+import io.holdfast.agent.tls.CertifiedRights;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.standard.Permission;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -71,6 +73,11 @@ record Signed(ByteString signature, List<ByteString> chain) {
                                     new ByteArrayInputStream(certificate.toByteArray())));
         }
         PeerIdentity signer = judge.judge(certificates);
+        // All that operators sign here are grants.
+        if (signer.role().equals(PeerIdentity.OPERATOR)
+                && !CertifiedRights.of(certificates.getFirst()).maySomewhere(Permission.RESTORE)) {
+            throw new CertificateException(signer + " has signed it, who may restore nothing");
+        }
         Signature check = Signature.getInstance(ALGORITHM);
         check.initVerify(certificates.getFirst().getPublicKey());
         update(check, purpose, bytes);

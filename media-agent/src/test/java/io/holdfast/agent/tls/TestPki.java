@@ -2,6 +2,7 @@ package io.holdfast.agent.tls;
 
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.pki.Credentials;
+import io.holdfast.standard.Rights;
 import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
@@ -47,6 +48,13 @@ public final class TestPki {
     public TlsMaterial intruder(TestPki other, String role, String id) {
         Credentials own = local.enrol(role, id, Duration.ofDays(60), List.of());
         return material(new Credentials(other.root.root(), own.chain(), own.key()));
+    }
+
+    /** An operator with these rights. */
+    public TlsMaterial operator(String rights) {
+        return material(
+                local.giving(Rights.parse(rights))
+                        .enrol("operator", "bob", Duration.ofDays(60), List.of()));
     }
 
     private static TlsMaterial material(Credentials credentials) {

@@ -72,6 +72,16 @@ class GrantsTest {
     }
 
     @Test
+    void anOperatorSignsIfHeMayRestore() throws Exception {
+        assertThat(
+                        Grants.key(signedBy(PKI.operator("restore-operator:group=a")), reader)
+                                .open(PIECE))
+                .isEqualTo(ROOT);
+        assertThatThrownBy(() -> Grants.key(signedBy(PKI.operator("viewer")), reader).open(PIECE))
+                .hasMessageContaining("who may restore nothing");
+    }
+
+    @Test
     void aGrantIsForOnePiece() {
         assertThatThrownBy(() -> Grants.key(signedBy(operator), reader).open(piece(6)))
                 .isInstanceOf(WrongKey.class);

@@ -1,0 +1,184 @@
+package io.holdfast.node.access;
+
+import io.holdfast.agent.OneLine;
+import io.holdfast.modeswitch.AckPolicy;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.SiteApi;
+import io.holdfast.node.api.Sizes;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.node.service.Harm;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.Hold;
+import io.holdfast.standard.Site;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Why a call needs two people.
+ *
+ * @param what goes on after "asks to"
+ * @param harm a sentence each
+ * @param details all that would change
+ * @param reason in the words of who asks
+ */
+record Danger(String what, List<String> harm, List<String> details, String reason) {
+    private static final int MOST_SAID = 300;
+
+    /** Names and reasons may be a thief's: each text is one line. */
+    Danger {
+        what = OneLine.of(what, MOST_SAID);
+        harm = harm.stream().map(line -> OneLine.of(line, Integer.MAX_VALUE)).toList();
+        details = details.stream().map(line -> OneLine.of(line, Integer.MAX_VALUE)).toList();
+        reason = said(reason);
+    }
+
+    static String said(@Nullable String reason) {
+        return reason == null ? "" : OneLine.of(reason, MOST_SAID);
+    }
+
+    static Danger plain(String what, String harm, @Nullable String reason) {
+        return new Danger(what, List.of(harm), List.of(), said(reason));
+    }
+
+    /** Whether some calls of this name are dangerous. A failover, a restore and a revocation never wait. */
+    static boolean isPossible(String call) {
+        return Set.of(
+                        "putResource",
+                        "deleteResource",
+                        "change",
+                        "reconcileApply",
+                        "expire",
+                        "release",
+                        "abandonSite",
+                        "changeSite",
+                        "ackPolicy",
+                        "autoFailover")
+                .contains(call);
+    }
+
+    /**
+     * Empty for a call that is harmless as the record stands.
+     *
+     * @param node asked whose pieces are to expire
+     */
+    static Optional<Danger> of(Apis.Call call, ClusterState state, NodeApi node) {
+        return switch (call.argument()) {
+            case Requests.Expire e ->
+                    Optional.of(expiry(e, e.pieces().stream().map(node::piece).toList()));
+            case Requests.Release r -> Optional.of(release(r, state));
+            case Requests.Abandon a ->
+                    Optional.of(
+                            plain(
+                                    "declare site " + Site.ofWord(a.site()).word() + " lost",
+                                    "What that site alone may still refer to is not kept for its sake any more.",
+                                    a.reason()));
+            case SiteApi.SiteChange c
+                    when c.hosts().isEmpty()
+                            && RecordView.in(state).mbr().has(Site.ofWord(c.site())) ->
+                    Optional.of(removal(Site.ofWord(c.site())));
+            case Requests.ChooseAckPolicy p
+                    when state.ackPolicy() == AckPolicy.PROTECTION
+                            && AckPolicy.ofWord(p.policy()) != AckPolicy.PROTECTION ->
+                    Optional.of(
+                            plain(
+                                    "choose ack policy availability",
+                                    "Writes would be taken that one site alone has.",
+                                    p.reason()));
+            case Requests.AutoFailover a when state.autoFailover() && !a.on() ->
+                    Optional.of(
+                            plain(
+                                    "switch automatic failover off",
+                                    "DR would take over by command only.",
+                                    a.reason()));
+            case null, default ->
+                    Edits.of(call, state)
+                            .map(changes -> edit(changes, state))
+                            .filter(danger -> !danger.harm.isEmpty());
+        };
+    }
+
+    private static Danger expiry(Requests.Expire request, List<PieceView> pieces) {
+        return new Danger(
+                "expire "
+                        + pieces.size()
+                        + (pieces.size() == 1 ? " backup of " : " backups of ")
+                        + Harm.some(pieces.stream().map(PieceView::clientName).distinct().toList()),
+                List.of("Deleted at both sites, once the time to undelete is over."),
+                pieces.stream()
+                        .map(p ->
+                                p.piece()
+                                        + ": "
+                                        + p.dataPiece()
+                                        + " of "
+                                        + p.clientName()
+                                        + ", "
+                                        + Instant.ofEpochSecond(p.backupTime().micros() / 1_000_000)
+                                        + ", "
+                                        + Sizes.of(p.sizeBytes()))
+                        .toList(),
+                said(request.reason()));
+    }
+
+    private static Danger release(Requests.Release request, ClusterState state) {
+        Hold hold =
+                state.holds().stream()
+                        .filter(h -> h.id().equals(request.hold()))
+                        .findFirst()
+                        .orElseThrow(() ->
+                                new ApiException(
+                                        ApiException.Kind.NOT_FOUND,
+                                        "There is no hold " + request.hold(),
+                                        "See: holdfast hold list"));
+        String held =
+                hold.client()
+                        .map(id -> Edits.stored(state, id).map(Edits::name).orElse("client " + id))
+                        .orElseGet(() -> "piece " + hold.piece().orElseThrow());
+        return plain(
+                "release the legal hold on " + held,
+                "What " + hold.who() + " has held (" + said(hold.reason()) + ") may expire again.",
+                request.reason());
+    }
+
+    private static Danger removal(Site site) {
+        return new Danger(
+                "remove site " + site.word(),
+                List.of(
+                        site == Site.WITNESS
+                                ? "DR would take over by command only."
+                                : "Every backup would be UNPROTECTED.",
+                        "Afterwards the same command, given once more, revokes its nodes."),
+                List.of(),
+                "");
+    }
+
+    private static Danger edit(Requests.Changes changes, ClusterState state) {
+        List<String> harm = Harm.of(state, changes).lines();
+        List<String> names =
+                Stream.concat(
+                                changes.put().stream().map(ResourceView::toResource),
+                                changes.delete().stream()
+                                        .flatMap(id -> Edits.stored(state, id).stream()))
+                        .map(Edits::name)
+                        .toList();
+        return new Danger(
+                (changes.put().isEmpty() ? "remove " : "change ") + Harm.some(names),
+                harm,
+                Edits.lines(changes, state),
+                "");
+    }
+
+    /** Whether this does nothing that was not shown with another. */
+    boolean isWithin(Danger shown) {
+        return Set.copyOf(shown.harm).containsAll(harm)
+                && Set.copyOf(shown.details).containsAll(details);
+    }
+}

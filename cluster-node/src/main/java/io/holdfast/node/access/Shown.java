@@ -1,0 +1,298 @@
+package io.holdfast.node.access;
+
+import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.ReconcileView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.RetentionView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.init.ClientSecrets;
+import io.holdfast.replication.state.Command;
+import io.holdfast.replication.state.Ending;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Rights;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** What somebody is shown who is no administrator: his own clients, no sealed key that he has no use for, and names of files only where he may restore. */
+final class Shown {
+    /** Begins the fields of a domain key that the passphrase opens. */
+    static final String SLOT = "slot.";
+
+    private static final String CLIENT = "client ";
+    private static final String AGENT = PeerIdentity.AGENT + "/";
+
+    private Shown() {}
+
+    static List<ResourceView> resources(Reach reach, List<ResourceView> all) {
+        return all.stream().flatMap(view -> resource(reach, view).stream()).toList();
+    }
+
+    private static Optional<ResourceView> resource(Reach reach, ResourceView view) {
+        Resource resource = view.toResource();
+        Rights rights = reach.rights();
+        Reach changes = reach.to(Permission.CLIENTS);
+        Optional<ResourceView> whole = Optional.of(view);
+        return switch (resource.type()) {
+            case GROUP, SCHEDULE, POLICY, DEVICE, CATALOG -> whole;
+            case REPLICATION, REHEARSAL, REVOCATION, OPERATOR -> whole.filter(_ -> reach.isAll());
+            // Who changes a client writes its secrets back as they were.
+            case CLIENT ->
+                    whole.filter(_ -> reach.has(resource))
+                            .map(v ->
+                                    changes.has(resource)
+                                            ? v
+                                            : blank(v, ClientSecrets.fields(resource).keySet()));
+            case ALERT ->
+                    whole.filter(_ -> reach.isAll()).map(v -> blank(v, v.optional().keySet()));
+            // A grant is made with the passphrase and these slots; others could only guess at it.
+            case DOMAIN_KEY ->
+                    whole.map(v -> rights.maySomewhere(Permission.RESTORE) ? v : withoutSlots(v));
+            case INVITATION ->
+                    whole.filter(_ ->
+                            rights.may(Permission.AUDIT)
+                                    || Writes.isOwnInvitation(changes, resource));
+            default -> Optional.empty();
+        };
+    }
+
+    /** That there are such fields stays true. */
+    private static ResourceView blank(ResourceView view, Set<String> fields) {
+        Map<String, String> free = new HashMap<>(view.optional());
+        fields.forEach(field -> free.put(field, ""));
+        return with(view, Map.of("optional", free));
+    }
+
+    private static ResourceView withoutSlots(ResourceView key) {
+        Map<String, String> info = new HashMap<>(key.info());
+        info.keySet().removeIf(field -> field.startsWith(SLOT));
+        return with(key, Map.of("info", info));
+    }
+
+    static ReconcileView reconcile(Reach reach, ReconcileView report) {
+        return with(
+                report,
+                Map.of(
+                        "settings",
+                        report.settings().stream().map(s -> setting(reach, s)).toList()));
+    }
+
+    static ReconcileView.Setting setting(Reach reach, ReconcileView.Setting s) {
+        return new ReconcileView.Setting(
+                s.item(),
+                s.resource(),
+                s.type(),
+                s.classification(),
+                s.detail(),
+                version(reach, s.base()),
+                version(reach, s.theirs()),
+                version(reach, s.ours()));
+    }
+
+    private static @Nullable ResourceView version(Reach reach, @Nullable ResourceView view) {
+        return view == null
+                ? null
+                : resource(reach.to(Permission.VIEW), view)
+                        .orElseGet(
+                                () -> with(view, Map.of("info", Map.of(), "optional", Map.of())));
+    }
+
+    // ---------------------------------------------------------------- within a scope
+
+    static StatusView status(Reach reach) {
+        StatusView all = reach.api().status();
+        return with(
+                all,
+                Map.of(
+                        "clients", reach.only(all.clients(), StatusView.ClientState::id),
+                        "needs",
+                                all.needs().stream()
+                                        .flatMap(need -> need(reach, need).stream())
+                                        .toList(),
+                        "alarms",
+                                all.alarms().stream()
+                                        .filter(a ->
+                                                client(a.subject()).filter(reach::has).isPresent())
+                                        .toList(),
+                        "openJobs", reach.only(reach.state().openJobs(), JobRecord::client).size(),
+                        "unprotectedPieces",
+                                reach.only(reach.state().unprotectedPieces(), JobRecord::client)
+                                        .size(),
+                        "notes",
+                                List.of(
+                                        "You are shown the clients of a "
+                                                + reach.rights().title()
+                                                + ".")));
+    }
+
+    /** What is wrong with the cluster concerns everybody; where its words may name other clients, they are left away. */
+    private static Optional<Need> need(Reach reach, Need need) {
+        Optional<String> client = client(need.subject());
+        if (client.isPresent()) {
+            return client.filter(reach::has).map(_ -> need);
+        }
+        if (Set.of("alarm", "approval").contains(need.kind())) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                need.subject().matches("replication|(site|node) .*")
+                        ? need
+                        : new Need(
+                                need.kind(),
+                                need.subject(),
+                                "An administrator has to look after "
+                                        + need.subject()
+                                        + " ("
+                                        + need.kind()
+                                        + ")",
+                                "holdfast status"));
+    }
+
+    private static Optional<String> client(String subject) {
+        return Stream.of(CLIENT, AGENT)
+                .filter(subject::startsWith)
+                .map(start -> subject.substring(start.length()))
+                .findFirst();
+    }
+
+    /** Asks the catalogs once for each client of the scope. */
+    static List<PieceView> pieces(Reach reach, Requests.PieceFilter filter) {
+        if (filter.client() != null) {
+            return reach.forClient(filter.client()).pieces(filter);
+        }
+        return reach.clients().stream()
+                .flatMap(c ->
+                        reach
+                                .api()
+                                .pieces(with(filter, Map.of("client", c.id().toString())))
+                                .stream())
+                .sorted(
+                        Comparator.comparingLong((PieceView p) -> p.backupTime().micros())
+                                .thenComparing(PieceView::piece)
+                                .reversed())
+                .limit(Math.clamp(filter.limit(), 1, Requests.PieceFilter.MOST))
+                .toList();
+    }
+
+    static RetentionView retention(Reach reach) {
+        RetentionView all = reach.api().retention();
+        return new RetentionView(
+                all.policies(),
+                all.pieces().stream().filter(p -> reach.has(p.clientName())).toList());
+    }
+
+    /** Whether a hold, or a data piece that is to end, is of a client within reach. */
+    static boolean isOwn(Reach reach, UUID id) {
+        return reach.state()
+                .ending(id)
+                .flatMap(Ending::piece)
+                .map(Command.Expiring::client)
+                .or(() ->
+                        reach.state().holds().stream()
+                                .filter(h -> h.id().equals(id))
+                                .findFirst()
+                                .flatMap(h ->
+                                        h.client()
+                                                .or(() ->
+                                                        h.piece()
+                                                                .map(p ->
+                                                                        reach.api()
+                                                                                .piece(p)
+                                                                                .client()))))
+                .filter(reach::has)
+                .isPresent();
+    }
+
+    // ---------------------------------------------------------------- jobs
+
+    /** Asks for ever more, until enough of them are the caller's, or the record has no more. */
+    static List<JobView> jobs(Reach reach, Requests.JobFilter filter) {
+        NodeApi api = filter.client() == null ? reach.api() : reach.forClient(filter.client());
+        int wanted = Math.max(1, filter.limit());
+        for (int asked = wanted; ; asked = Math.clamp(8L * asked, 1, Integer.MAX_VALUE)) {
+            List<JobView> all = api.jobs(with(filter, Map.of("limit", asked)));
+            List<JobView> own = reach.only(all, JobView::client);
+            if (own.size() >= wanted || all.size() < asked) {
+                return own.stream().limit(wanted).map(job -> job(reach, job)).toList();
+            }
+        }
+    }
+
+    /** Also of a job that was just asked for: an operation id that is taken answers with whoever's job has it. */
+    static JobView job(Reach reach, JobView job) {
+        Reach sees = reach.to(Permission.VIEW);
+        if (!sees.has(job.client())) {
+            throw sees.refusal("see job " + job.id());
+        }
+        if (reach.to(Permission.RESTORE).has(job.client())) {
+            return job;
+        }
+        boolean backup = job.kind().equals("backup");
+        List<JobView.LogLine> log = new ArrayList<>(job.log());
+        log.removeIf(line -> !backup || !line.path().isEmpty() || line.message().contains("/"));
+        if (log.size() < job.log().size()) {
+            log.add(
+                    new JobView.LogLine(
+                            "INFO",
+                            "",
+                            "Lines that may name files are for those who may restore; left out: "
+                                    + (job.log().size() - log.size())));
+        }
+        return backup
+                ? job.withLog(log)
+                : with(
+                        job,
+                        Map.of(
+                                "log",
+                                log,
+                                "identifiers",
+                                List.of(),
+                                "message",
+                                job.message().isEmpty()
+                                        ? ""
+                                        : "Why is shown to those who may restore"));
+    }
+
+    /** A copy of a record with other values in some fields; views have dozens. */
+    @SuppressWarnings("unchecked") // made by the constructor of its own class
+    private static <R extends Record> R with(R record, Map<String, Object> changed) {
+        RecordComponent[] fields = record.getClass().getRecordComponents();
+        Map<String, Object> left = new HashMap<>(changed);
+        try {
+            Object[] values = new Object[fields.length];
+            for (int i = 0; i < fields.length; i++) {
+                Object other = left.remove(fields[i].getName());
+                values[i] = other == null ? fields[i].getAccessor().invoke(record) : other;
+            }
+            if (!left.isEmpty()) {
+                throw new NoSuchFieldException(left.keySet().toString());
+            }
+            return (R)
+                    record.getClass()
+                            .getConstructor(
+                                    Arrays.stream(fields)
+                                            .map(RecordComponent::getType)
+                                            .toArray(Class<?>[]::new))
+                            .newInstance(values);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(
+                    "Cannot narrow a " + record.getClass().getSimpleName(), e);
+        }
+    }
+}

@@ -1,0 +1,199 @@
+package io.holdfast.node.access;
+
+import io.holdfast.agent.pki.CertificateAuthority;
+import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.init.ClientSecrets;
+import io.holdfast.node.init.Invitation;
+import io.holdfast.node.init.RecordedKey;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.node.service.Harm;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.BackupRules;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Which resources somebody may write who is no administrator: by type, and by what a client was and becomes. No write
+ * may give him, or a machine of his, more than he has. Pure.
+ */
+final class Writes {
+    private static final String AGENT = PeerIdentity.AGENT + "/";
+
+    private final Reach clients;
+    private final Reach administrator;
+    private final ClusterState state;
+    private final Map<String, Resource> added = new HashMap<>();
+
+    /** Whoever has one of these addresses decides what stands for it at DR. */
+    private final Set<Endpoint> foreign = new HashSet<>();
+
+    private Writes(Reach reach) {
+        this.clients = reach.to(Permission.CLIENTS);
+        this.administrator = reach.to(Permission.ADMINISTER);
+        this.state = reach.state();
+        RecordView record = RecordView.in(state);
+        record.devices().forEach(d -> foreign.add(d.storage()));
+        foreign.addAll(record.catalogAddresses());
+        record.clients().stream()
+                .filter(c -> !clients.has(c.id()))
+                .forEach(c -> foreign.add(c.view().address()));
+    }
+
+    /** The node behind the gate, when the caller may make all of these changes. */
+    static NodeApi allowed(Reach reach, Requests.Changes changes) {
+        if (Stream.of(Permission.CLIENTS, Permission.PLAN, Permission.MOVE)
+                .noneMatch(reach.rights()::maySomewhere)) {
+            throw reach.to(Permission.CLIENTS).refusal("change the record");
+        }
+        Writes writes = new Writes(reach);
+        changes.put().forEach(view -> writes.put(view.toResource()));
+        changes.delete().forEach(writes::delete);
+        Reach expires = reach.to(Permission.EXPIRE);
+        for (RecordView.Client client : Harm.of(reach.state(), changes).keptShorter()) {
+            if (!expires.has(client.id())) {
+                throw expires.refusal(
+                        "let backups of client " + client.view().name() + " end sooner");
+            }
+        }
+        return reach.api();
+    }
+
+    private void put(Resource next) {
+        Optional<Resource> old = Edits.stored(state, next.id());
+        old.ifPresent(this::requireOwn);
+        if (next.type() == Resource.Type.INVITATION) {
+            requireForNewClient(Invitation.of(next));
+            return;
+        }
+        requireOwn(next);
+        if (next.type() == Resource.Type.CLIENT) {
+            client(old, next);
+        }
+    }
+
+    private void delete(UUID id) {
+        requireOwn(
+                Edits.stored(state, id)
+                        .orElseThrow(() ->
+                                new ApiException(
+                                        ApiException.Kind.NOT_FOUND,
+                                        "There is no resource " + id,
+                                        "Check the id")));
+    }
+
+    private void requireOwn(Resource resource) {
+        Reach reach =
+                clients.to(
+                        switch (resource.type()) {
+                            case CLIENT, INVITATION -> Permission.CLIENTS;
+                            case GROUP, SCHEDULE, POLICY -> Permission.PLAN;
+                            case REPLICATION -> Permission.MOVE;
+                            default -> Permission.ADMINISTER;
+                        });
+        if (resource.type() == Resource.Type.INVITATION) {
+            requireNot(!isOwnInvitation(reach, resource), "withdraw " + Edits.name(resource));
+        } else if (!reach.isAll() && !reach.has(resource)) {
+            throw reach.refusal("change " + Edits.name(resource) + " so");
+        }
+    }
+
+    /** Whether it invites the agent of a client within reach, or of one that is gone. */
+    static boolean isOwnInvitation(Reach clients, Resource invitation) {
+        String subject = Invitation.of(invitation).subject();
+        return clients.rights().maySomewhere(Permission.CLIENTS)
+                && subject.startsWith(AGENT)
+                && RecordView.uuid(subject.substring(AGENT.length()))
+                        .filter(id -> clients.has(id) || clients.state().resource(id).isEmpty())
+                        .isPresent();
+    }
+
+    /** Whoever takes an invitation is that client. And it must end when who invites is revoked, so it names him, and no later day. */
+    private void requireForNewClient(Invitation invitation) {
+        Resource client = added.get(invitation.subject());
+        requireNot(
+                client == null
+                        || !invitation
+                                .name()
+                                .equals(
+                                        "client/"
+                                                + client.name()
+                                                + "/"
+                                                + invitation.field(Invitation.SITE))
+                        || !invitation.by().equals(clients.who()),
+                "invite anybody but the agents of a client that is added with it");
+        requireBegun(invitation.since());
+    }
+
+    /** What begins later would outlive a revocation. */
+    private void requireBegun(Instant since) {
+        requireNot(
+                since.isAfter(clients.now().plus(CertificateAuthority.EARLY)),
+                "enrol an agent for a later day");
+    }
+
+    private void client(Optional<Resource> old, Resource next) {
+        String name = Edits.name(next);
+        ClientResource now = ClientResource.of(next);
+        Optional<ClientResource> was = old.map(ClientResource::of);
+        BackupRules rules = was.map(ClientResource::rules).orElse(BackupRules.NONE);
+        requireNot(
+                !rules.runBefore().equals(now.rules().runBefore())
+                        || !rules.runAfter().equals(now.rules().runAfter()),
+                "choose the programs that run on " + name);
+        requireNot(RecordView.uuid(next.name()).isPresent(), "name a client like an id");
+        requireNot(
+                foreign.contains(now.address())
+                        && was.filter(w ->
+                                        w.address().equals(now.address())
+                                                && w.drAddress().equals(now.drAddress())
+                                                && w.name().equals(now.name()))
+                                .isEmpty(),
+                "give " + name + " an address that is somebody else's");
+        if (old.isEmpty()) {
+            agentKeys(next)
+                    .forEach(key -> key.map(RecordedKey::since).ifPresent(this::requireBegun));
+            added.put(AGENT + next.id(), next);
+            return;
+        }
+        requireNot(!keys(old.get()).equals(keys(next)), "change the keys of " + name);
+        for (Permission permission : Permission.values()) {
+            Reach reach = clients.to(permission);
+            requireNot(
+                    reach.has(next) && !reach.has(old.get()),
+                    "move " + name + " to where he may " + permission.deed());
+        }
+    }
+
+    private static List<Optional<RecordedKey>> agentKeys(Resource client) {
+        return Arrays.stream(Site.values()).map(site -> RecordedKey.of(client, site)).toList();
+    }
+
+    private static List<Object> keys(Resource client) {
+        return List.of(
+                agentKeys(client),
+                ClientSecrets.fields(client),
+                ClientResource.of(client).domainKey());
+    }
+
+    private void requireNot(boolean tried, String deed) {
+        if (tried) {
+            throw administrator.refusal(deed);
+        }
+    }
+}

@@ -1,0 +1,241 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.ApprovalApi;
+import io.holdfast.node.api.ApprovalApi.Request;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Saved;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Four eyes: what waits for a second person. */
+@Command(
+        name = "approval",
+        description = "Four eyes: what destroys data or protection waits for a second person.",
+        subcommands = {
+            ApprovalCommand.Listing.class,
+            ApprovalCommand.Show.class,
+            ApprovalCommand.Approve.class,
+            ApprovalCommand.Reject.class,
+            ApprovalCommand.On.class,
+            ApprovalCommand.Off.class,
+            ApprovalCommand.Join.class
+        },
+        footer = {"", "Example: holdfast approval list"})
+final class ApprovalCommand {
+    private static String text(Request request) {
+        StringBuilder text =
+                new StringBuilder(
+                        "Request "
+                                + request.id()
+                                + " of "
+                                + Text.time(request.asked())
+                                + ": "
+                                + request.state()
+                                + "\n");
+        text.append(
+                request.by()
+                        + " asks to "
+                        + request.what()
+                        + (request.reason().isEmpty() ? "." : ": \"" + request.reason() + "\"")
+                        + "\n");
+        request.harm().forEach(line -> text.append("! " + line + "\n"));
+        request.details().forEach(line -> text.append("  " + line + "\n"));
+        if (request.state() != ApprovalApi.State.WAITING) {
+            return text + request.outcome() + "\n";
+        }
+        return text
+                + "It has "
+                + request.signed().size()
+                + " of 2 signatures, and lapses at "
+                + Text.time(request.until())
+                + ".\n";
+    }
+
+    private static String withNext(Request request) {
+        return text(request)
+                + (request.state() == ApprovalApi.State.WAITING
+                        ? (request.hindrance() == null ? "You can sign" : "Another person signs")
+                                + ": holdfast approval approve "
+                                + request.id()
+                                + "\n"
+                        : "");
+    }
+
+    private static int written(
+            ClusterClient cluster, Output output, Function<NodeApi, Saved<Request>> call) {
+        Saved<Request> saved = cluster.write(call);
+        output.saved(saved, withNext(saved.result()));
+        return ExitCode.DONE;
+    }
+
+    /** What is about one request. */
+    abstract static class OfOne extends ApiCommand {
+        @Parameters(
+                index = "0",
+                paramLabel = "REQUEST",
+                description = "See: holdfast approval list.")
+        private @Nullable ShortId named;
+
+        Request request(ClusterClient cluster) {
+            List<Request> all = cluster.read(NodeApi::approvals).requests();
+            UUID id =
+                    Objects.requireNonNull(named)
+                            .among(
+                                    "request",
+                                    "holdfast approval list",
+                                    () -> all.stream().map(Request::id));
+            return all.stream()
+                    .filter(r -> r.id().equals(id))
+                    .findFirst()
+                    .orElseThrow(() ->
+                            new Problem(
+                                    ExitCode.FAILED,
+                                    "There is no request " + id + " for you.",
+                                    "See: holdfast approval list."));
+        }
+    }
+
+    /** What makes a request about four eyes themselves. */
+    abstract static class Asking extends ApiCommand {
+        @Option(
+                names = "--reason",
+                paramLabel = "TEXT",
+                description = "Why, for the others and the audit.")
+        String reason = "";
+    }
+
+    /** Lists requests. */
+    @Command(
+            name = "list",
+            description = "Say whether four eyes are on and who counts, and list the requests.",
+            footer = {"", "Example: holdfast approval list --json"})
+    static final class Listing extends ApiCommand {
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            ApprovalApi.Approvals all = cluster.read(NodeApi::approvals);
+            Text.Table table = new Text.Table("REQUEST", "STATE", "ASKED", "BY", "TO");
+            all.requests()
+                    .forEach(r ->
+                            table.row(
+                                    r.id().toString(),
+                                    r.state().name(),
+                                    Text.time(r.asked()),
+                                    r.by(),
+                                    r.what()));
+            output.result(
+                    all,
+                    (all.on()
+                                    ? "Four eyes are on. Two of these must agree: "
+                                            + String.join(", ", all.people())
+                                    : "Four eyes are off. To ask for them: holdfast approval on")
+                            + "\n"
+                            + (table.isEmpty() ? "No requests.\n" : table));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Shows a request. */
+    @Command(
+            name = "show",
+            description = "Show what a request would do.",
+            footer = {"", "Example: holdfast approval show 5e6f7a8b"})
+    static final class Show extends OfOne {
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            Request request = request(cluster);
+            output.result(request, withNext(request));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Says yes. */
+    @Command(
+            name = "approve",
+            description =
+                    "Sign for a request. With the second signature it is carried out at once.",
+            footer = {"", "Example: holdfast approval approve 5e6f7a8b"})
+    static final class Approve extends OfOne {
+        @Mixin private Confirmation confirmation = new Confirmation();
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            Request request = request(cluster);
+            confirmation.require(cluster.context().name(), text(request).strip(), output);
+            return written(
+                    cluster,
+                    output,
+                    api ->
+                            api.approve(
+                                    new ApprovalApi.Verdict(request.id(), confirmation.reason())));
+        }
+    }
+
+    /** Says no. */
+    @Command(
+            name = "reject",
+            description = "End a request, or take your own back. One no is enough.",
+            footer = {"", "Example: holdfast approval reject 5e6f7a8b --reason 'still needed'"})
+    static final class Reject extends OfOne {
+        @Option(
+                names = "--reason",
+                paramLabel = "TEXT",
+                description = "Why, for the others and the audit.")
+        private String reason = "";
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            UUID id = request(cluster).id();
+            return written(cluster, output, api -> api.reject(new ApprovalApi.Verdict(id, reason)));
+        }
+    }
+
+    /** Asks to switch on. */
+    @Command(
+            name = "on",
+            description =
+                    "Ask for four eyes. You and the person who approves this are the first two who count.",
+            footer = {"", "Example: holdfast approval on"})
+    static final class On extends Asking {
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            return written(
+                    cluster,
+                    output,
+                    api -> api.switchFourEyes(new ApprovalApi.Switch(true, reason)));
+        }
+    }
+
+    /** Asks to switch off. */
+    @Command(
+            name = "off",
+            description = "Ask to do without four eyes. That needs two people, too.",
+            footer = {"", "Example: holdfast approval off --reason 'one administrator is left'"})
+    static final class Off extends Asking {
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            return written(
+                    cluster,
+                    output,
+                    api -> api.switchFourEyes(new ApprovalApi.Switch(false, reason)));
+        }
+    }
+
+    /** Asks to be on the list. */
+    @Command(
+            name = "join",
+            description = "Ask to be among those who count. Two of them have to approve it.",
+            footer = {"", "Example: holdfast approval join --reason 'new in the team'"})
+    static final class Join extends Asking {
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            return written(cluster, output, api -> api.joinFourEyes(new ApprovalApi.Join(reason)));
+        }
+    }
+}

@@ -1,0 +1,209 @@
+package io.holdfast.node.service;
+
+import io.holdfast.node.api.ForecastView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.init.ClientSecrets;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.node.record.RecordView.Client;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.Command;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.BackupRules;
+import io.holdfast.standard.CronSchedule;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.ScheduleResource;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * What changes of the resource DB may destroy, of data or of protection. Stricter than the forecast, which warns a
+ * well-meaning person: whatever is not surely harmless counts. Pure; the cost grows with the clients.
+ */
+public final class Harm {
+    private static final int NAMED = 10;
+
+    /** Schedules are compared from one fixed day on, so that the verdict is the same when somebody approves. */
+    private static final Instant SOME_DAY = Instant.parse("2024-01-01T00:00:00Z");
+
+    private static final int DAYS = 400;
+
+    private final RecordView before;
+    private final RecordView after;
+    private final Map<String, Long> pauses = new HashMap<>();
+
+    private Harm(RecordView before, RecordView after) {
+        this.before = before;
+        this.after = after;
+    }
+
+    /**
+     * Of some changes, whichever versions they expect. One that the record would refuse does none.
+     *
+     * @throws ApiException USAGE when one cannot be read
+     */
+    public static Harm of(ClusterState now, Requests.Changes changes) {
+        Forecast.Trial trial = new Forecast.Trial(now, SOME_DAY);
+        List<ForecastView.Refusal> refused = new ArrayList<>();
+        changes.put()
+                .forEach(view ->
+                        trial.take(
+                                view.name(),
+                                new Command.PutResource(
+                                        ResourceService.checked(view), Command.ANY_VERSION),
+                                refused));
+        changes.delete()
+                .forEach(id ->
+                        trial.take(
+                                id.toString(),
+                                new Command.DeleteResource(id, Command.ANY_VERSION),
+                                refused));
+        return new Harm(RecordView.in(now), RecordView.in(trial.state()));
+    }
+
+    /** The clients whose backups may end sooner. */
+    public List<Client> keptShorter() {
+        return before.clients().stream().filter(this::isKeptShorter).toList();
+    }
+
+    private boolean isKeptShorter(Client client) {
+        return !after.keeping(client.id()).keepsAllOf(before.keeping(client.id()));
+    }
+
+    /** A sentence for each kind of harm; empty when there is none. */
+    public List<String> lines() {
+        Map<String, List<String>> kinds = new LinkedHashMap<>();
+        for (Client was : before.clients()) {
+            after.client(was.id()).stream()
+                    .flatMap(now -> ofClient(was, now).stream())
+                    .forEach(what ->
+                            kinds.computeIfAbsent(what, _ -> new ArrayList<>())
+                                    .add(was.view().name()));
+        }
+        kinds.put("Backed up no more", Forecast.stopped(before, after));
+        kinds.put("In no new backup", Forecast.dropped(before, after));
+        kinds.put("Nothing at DR would stand for", Forecast.unreachable(before, after));
+        kinds.put("Locked, and nobody can take that back", Forecast.locked(before, after));
+        kinds.put("People may no longer be told by alert", changed(Resource.Type.ALERT));
+        kinds.put("Backups may no longer be opened with key", changed(Resource.Type.DOMAIN_KEY));
+        List<String> lines = new ArrayList<>();
+        kinds.forEach((what, names) -> {
+            if (!names.isEmpty()) {
+                lines.add(what + ": " + some(names) + ".");
+            }
+        });
+        lines.addAll(Weakening.of(before, after));
+        return lines;
+    }
+
+    /** The first of some names, and how many follow. */
+    public static String some(List<String> names) {
+        return String.join(", ", names.subList(0, Math.min(NAMED, names.size())))
+                + (names.size() > NAMED ? " and " + (names.size() - NAMED) + " more" : "");
+    }
+
+    private List<String> ofClient(Client was, Client now) {
+        List<String> found = new ArrayList<>();
+        PolicyResource old = before.policy(was);
+        PolicyResource next = after.policy(now);
+        if (isKeptShorter(was)) {
+            found.add("Backups may end sooner");
+        }
+        if (isRaised(old.rpo(), next.rpo())
+                || isRarer(schedule(before, was), schedule(after, now))) {
+            found.add("Backed up less often");
+        }
+        if (next.maxShrink() > old.maxShrink()) {
+            found.add("A backup that has lost more files would count as good");
+        }
+        if (leavesOutMore(was.view().rules(), now.view().rules())) {
+            found.add("More may be left out of new backups");
+        }
+        if (was.view().drAddress().isPresent() && now.view().drAddress().isEmpty()) {
+            found.add("No stand-in at DR any more");
+        }
+        if (now.view().retired() && !was.view().retired()) {
+            found.add("Retired");
+        }
+        if (!secrets(after, now).containsAll(secrets(before, was))
+                || !was.view().domainKey().equals(now.view().domainKey())) {
+            found.add("The record would lose keys of");
+        }
+        return found;
+    }
+
+    /** Whether a bound is higher, or gone. */
+    private static <T extends Comparable<T>> boolean isRaised(Optional<T> was, Optional<T> now) {
+        return was.isPresent() && (now.isEmpty() || now.get().compareTo(was.get()) > 0);
+    }
+
+    private static boolean leavesOutMore(BackupRules was, BackupRules now) {
+        // The order of patterns counts: only leaving some away is surely harmless.
+        List<String> kept =
+                was.exclude().stream()
+                        .filter(p -> p.startsWith("!") || now.exclude().contains(p))
+                        .toList();
+        return !(now.exclude().isEmpty() || kept.equals(now.exclude()))
+                || isRaised(now.excludeLarger(), was.excludeLarger())
+                || (now.oneFileSystem() && !was.oneFileSystem())
+                || (now.excludeCaches() && !was.excludeCaches());
+    }
+
+    private static Set<Map.Entry<String, String>> secrets(RecordView record, Client client) {
+        return ClientSecrets.fields(record.state().resource(client.id()).orElseThrow().resource())
+                .entrySet();
+    }
+
+    private static Resource schedule(RecordView record, Client client) {
+        return record.state()
+                .resource(Resource.Type.SCHEDULE, record.group(client).schedule())
+                .orElseThrow()
+                .resource();
+    }
+
+    private boolean isRarer(Resource was, Resource now) {
+        return !was.info().equals(now.info()) && pauses(now) > pauses(was);
+    }
+
+    /** The longest time without a start, in hours, within more than a year. */
+    private long pauses(Resource schedule) {
+        CronSchedule cron = ScheduleResource.of(schedule).cron();
+        return pauses.computeIfAbsent(
+                cron.toString(),
+                _ -> {
+                    ZonedDateTime at =
+                            cron.next(SOME_DAY.atZone(ZoneOffset.UTC))
+                                    .truncatedTo(ChronoUnit.HOURS);
+                    ZonedDateTime end = at.plusDays(DAYS);
+                    long longest = 0;
+                    while (at.isBefore(end)) {
+                        ZonedDateTime next =
+                                cron.next(at.plusMinutes(59)).truncatedTo(ChronoUnit.HOURS);
+                        longest = Math.max(longest, ChronoUnit.HOURS.between(at, next));
+                        at = next;
+                    }
+                    return longest;
+                });
+    }
+
+    private List<String> changed(Resource.Type type) {
+        return before.state().resources(type).stream()
+                .map(VersionedResource::resource)
+                .filter(was ->
+                        after.state()
+                                .resource(was.id())
+                                .filter(now -> now.resource().equals(was))
+                                .isEmpty())
+                .map(Resource::name)
+                .toList();
+    }
+}

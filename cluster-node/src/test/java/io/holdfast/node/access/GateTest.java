@@ -1,0 +1,201 @@
+package io.holdfast.node.access;
+
+import io.holdfast.agent.pki.Keys;
+import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.client.ApiJson;
+import io.holdfast.node.init.Invitation;
+import io.holdfast.node.init.RecordedKey;
+import io.holdfast.node.record.TestCluster;
+import io.holdfast.standard.Resource;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.holdfast.node.rest.FakeNodeApi;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class GateTest {
+    private static final String ALL_BUT = "backup-operator,dr-operator,security-officer";
+    private static final UUID NEW = new UUID(9, 5);
+    private final Scene scene = new Scene();
+
+    private NodeApi as(String rights) {
+        return scene.person("bob", rights);
+    }
+
+    @Test
+    void whoIsNotKnownGetsNothing() {
+        scene.assertForbidden(
+                () -> Gate.before(Apis.of(scene.fake), scene::state, () -> scene.now).status(),
+                "nobody is known");
+    }
+
+    private static Requests.Restore restore(String to) {
+        return new Requests.Restore(
+                FakeNodeApi.PIECE, to, "/r", null, List.of(), null, false, false, null, null);
+    }
+
+    @Test
+    void aRestoreNeedsItsSourceAndItsTarget() {
+        NodeApi asia = as("viewer,restore-operator:domain=Asia");
+        assertThat(asia.startRestore(restore("www")).id()).isEqualTo(FakeNodeApi.JOB);
+        scene.assertForbidden(() -> asia.startRestore(restore("crit")), "client crit");
+        scene.assertForbidden(
+                () -> asia.ls(new Requests.Listing(FakeNodeApi.PIECE, "", false, "crit", null)),
+                "client crit");
+        scene.assertForbidden(
+                () -> as("restore-operator:group=daily").startRestore(restore("crit")), "piece");
+    }
+
+    @Test
+    void aScopeSeesItsOwnClientsAlone() {
+        scene.fake.needs =
+                List.of(
+                        new StatusView.Need("rpo", "client www", "www is late", ""),
+                        new StatusView.Need("rpo", "client crit", "crit is late", ""),
+                        new StatusView.Need("damage", "store", "a piece of www", ""));
+        NodeApi daily = as("viewer:group=daily");
+
+        assertThat(daily.status().needs())
+                .extracting(StatusView.Need::subject)
+                .containsExactly("client crit", "store");
+        assertThat(daily.clients())
+                .extracting(ClientView::name)
+                .containsExactlyInAnyOrder("crit", "noncrit");
+        assertThat(
+                        ApiJson.print(
+                                List.of(
+                                        daily.status(),
+                                        daily.resources(null),
+                                        daily.holds(),
+                                        daily.jobs(new Requests.JobFilter(null, null, 1)))))
+                .doesNotContain("www", Scene.WWW.toString());
+        assertThat(as("viewer:group=web").jobs(new Requests.JobFilter(null, null, 1))).hasSize(1);
+        scene.assertForbidden(() -> daily.job(FakeNodeApi.JOB), "job");
+    }
+
+    @Test
+    void anotherOnesJobIsNotShownByGivingItsIdToANewOne() {
+        assertThatThrownBy(() ->
+                        as("dr-operator:group=daily")
+                                .startBackup(
+                                        new Requests.Backup("crit", null, "full", FakeNodeApi.JOB)))
+                .hasMessageContaining("may not see job");
+    }
+
+    @Test
+    void sealedKeysAndNamesOfFilesAreForWhoNeedsThem() {
+        NodeApi officer = as("security-officer");
+        assertThat(ApiJson.print(List.of(officer.resources(null), officer.job(FakeNodeApi.JOB))))
+                .contains("www", "left out: 1")
+                .doesNotContain("c2VjcmV0", "slot.", "a/b");
+        NodeApi other = as(ALL_BUT);
+        assertThat(ApiJson.print(List.of(other.resources(null), other.job(FakeNodeApi.JOB))))
+                .containsOnlyOnce("c2VjcmV0")
+                .contains("slot.", "a/b");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "backup-operator:group=web|client|www|group|daily|change client www",
+                "backup-operator:group=web|client|crit|group|web|change client crit",
+                "backup-operator:group=web|client|www|address|127.10.11.22:3456|somebody else's",
+                "backup-operator:group=web|policy|month|retention|P60D|change policy",
+                "backup-operator|client|www|address|127.10.11.44:6543|somebody else's",
+                "backup-operator,restore-operator:group=web|client|crit|group|web|restore files",
+                "backup-operator|client|www|runBefore|wipe|programs",
+                "backup-operator|client|www|domainKey|other|keys",
+                "backup-operator|policy|month|retention|last 1|end sooner",
+                "dr-operator|client|www|owner|bob|change client"
+            })
+    void noWriteLeadsUp(
+            String rights, String type, String name, String field, String value, String why) {
+        ResourceView changed = scene.view(type, name).with(field, value);
+        scene.assertForbidden(() -> as(rights).putResource(changed), why);
+        scene.assertForbidden(
+                () -> as(rights).change(new Requests.Changes(List.of(changed), List.of())), why);
+    }
+
+    @Test
+    void allOtherTypesAreTheAdministrators() {
+        NodeApi bob = as(ALL_BUT);
+        for (Resource.Type type : Resource.Type.values()) {
+            if (!type.word()
+                    .matches("client|invitation|group|schedule|policy|replication|contact")) {
+                scene.assertForbidden(
+                        () ->
+                                bob.putResource(
+                                        new ResourceView(
+                                                NEW,
+                                                0,
+                                                "",
+                                                "",
+                                                "x",
+                                                type.word(),
+                                                Map.of(),
+                                                null,
+                                                Map.of())),
+                        type.word());
+            }
+        }
+        scene.assertForbidden(
+                () -> bob.deleteResource(scene.view("alert", "ops").id()), "alert ops");
+    }
+
+    @Test
+    void nobodyMakesHimselfTheAgentOfAClientThatIsThere() {
+        Resource www = scene.view("client", "www").toResource();
+        String key =
+                new RecordedKey(scene.now, Keys.generate(new SecureRandom()).getPublic()).print();
+        scene.assertForbidden(
+                () ->
+                        as(ALL_BUT)
+                                .putResource(
+                                        ResourceView.of(www.withOptional("agentKey.dr", key), -1)),
+                "keys");
+        scene.assertForbidden(() -> as(ALL_BUT).change(invite(www, "bob", scene.now)), "invite");
+    }
+
+    private static Requests.Changes invite(Resource client, String by, Instant since) {
+        Invitation invitation =
+                new Invitation(
+                        "client/" + client.name() + "/local",
+                        "agent/" + client.id(),
+                        "v",
+                        since,
+                        since.plusSeconds(60),
+                        by,
+                        Map.of(Invitation.SITE, "local"));
+        return new Requests.Changes(
+                List.of(
+                        ResourceView.of(client, -1),
+                        ResourceView.of(invitation.toResource(new UUID(9, 6)), 0)),
+                List.of());
+    }
+
+    @Test
+    void aBackupOperatorAddsAndInvitesInHisOwnNameAndScope() {
+        NodeApi bob = as("backup-operator:group=daily");
+        Resource added = TestCluster.client("new", "127.10.11.25:3456", "").toResource(NEW);
+        scene.assertForbidden(() -> bob.change(invite(added, "ada", scene.now)), "invite");
+        scene.assertForbidden(
+                () -> bob.change(invite(added, "bob", scene.now.plusSeconds(3600))), "later day");
+
+        bob.change(invite(added, "bob", scene.now));
+
+        assertThat(bob.resources("invitation")).hasSize(1);
+        assertThat(as("backup-operator:group=web").resources("invitation")).isEmpty();
+    }
+}

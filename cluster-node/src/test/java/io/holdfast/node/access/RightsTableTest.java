@@ -1,0 +1,157 @@
+package io.holdfast.node.access;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Rights;
+import java.lang.reflect.Method;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+import io.holdfast.node.rest.FakeNodeApi;
+
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
+
+/** Makes every call of the API with every role, for everything and within a scope, and compares with {@code ROLES.md}. */
+class RightsTableTest {
+    private final Scene scene = new Scene();
+
+    /** The call has passed the gate. */
+    private static final class Passed extends RuntimeException {
+        private static final long serialVersionUID = 1;
+    }
+
+    @Test
+    void everyCallIsForWhomTheTableSays() throws Exception {
+        List<String> found = new ArrayList<>();
+        for (Method method : NodeApi.class.getMethods()) {
+            Apis.Call call =
+                    new Apis.Call(
+                            method,
+                            method.getParameterCount() == 0
+                                    ? null
+                                    : sample(
+                                            method.getName(),
+                                            method.getGenericParameterTypes()[0]));
+            found.add(row(call, ""));
+            if (call.name().equals("putResource")) {
+                for (Resource.Type type :
+                        List.of(
+                                Resource.Type.POLICY,
+                                Resource.Type.REPLICATION,
+                                Resource.Type.ALERT)) {
+                    found.add(
+                            row(
+                                    new Apis.Call(
+                                            method,
+                                            ResourceView.of(
+                                                    scene.state()
+                                                            .resources(type)
+                                                            .getFirst()
+                                                            .resource(),
+                                                    -1)),
+                                    " " + type.word()));
+                }
+            }
+        }
+        Path table =
+                Files.write(Path.of("target/rights-table.md"), found.stream().sorted().toList());
+        assertThat(
+                        Files.readAllLines(Path.of("ROLES.md")).stream()
+                                .filter(line -> line.matches("\\| (GET|POST|PUT|DELETE) .*")))
+                .as("ROLES.md; the rows as found are in %s", table)
+                .containsExactlyInAnyOrderElementsOf(found);
+    }
+
+    private String row(Apis.Call call, String variant) {
+        return Arrays.stream(Rights.Role.values())
+                .map(role -> cell(call, role.word()))
+                .collect(
+                        Collectors.joining(
+                                " | ",
+                                "| " + call.route().replaceAll("\\?.*", "") + variant + " | ",
+                                " |"));
+    }
+
+    private String cell(Apis.Call call, String role) {
+        boolean own = passes(call, role + ":group=web");
+        boolean foreign = passes(call, role + ":group=daily");
+        if (!passes(call, role)) {
+            assertThat(own || foreign).as("%s as %s with a scope", call.name(), role).isFalse();
+            return "–";
+        }
+        return foreign ? "any" : own ? "own" : "yes";
+    }
+
+    private boolean passes(Apis.Call call, String rights) {
+        // The gate itself asks whose piece or job it is, so these two have passed when they are
+        // answered.
+        NodeApi behind =
+                Apis.answering(inner -> {
+                    if (inner.name().equals(call.name()) && !inner.name().matches("piece|job")) {
+                        throw new Passed();
+                    }
+                    return inner.on(scene.fake);
+                });
+        try {
+            ScopedValue.where(Caller.CURRENT, Caller.operator("bob", Rights.parse(rights), null))
+                    .run(() -> call.on(Gate.before(behind, scene::state, () -> scene.now)));
+            return true;
+        } catch (Passed e) {
+            return true;
+        } catch (ApiException e) {
+            if (e.isForbidden()) {
+                return false;
+            }
+            assertThat(e).as(call.name()).hasMessageContaining("No report of a return");
+            return true;
+        }
+    }
+
+    /** A value that is about client www, where it can be. */
+    private Object sample(String name, Type type) throws ReflectiveOperationException {
+        if (type instanceof ParameterizedType many) {
+            return many.getRawType() == Map.class
+                    ? Map.of()
+                    : name.equals("delete")
+                            ? List.of()
+                            : List.of(sample(name, many.getActualTypeArguments()[0]));
+        }
+        Class<?> plain = (Class<?>) type;
+        return switch (plain.getSimpleName()) {
+            case "ResourceView" -> scene.view("client", "www");
+            case "UUID" ->
+                    name.matches("job|cancelJob")
+                            ? FakeNodeApi.JOB
+                            : name.matches("hold|ids") ? Scene.HOLD : Scene.WWW;
+            case "String" -> "www";
+            case "int" -> 1;
+            case "long" -> 1L;
+            case "boolean" -> false;
+            default -> plain.isRecord() ? record(plain) : null;
+        };
+    }
+
+    private Object record(Class<?> type) throws ReflectiveOperationException {
+        List<Object> values = new ArrayList<>();
+        for (RecordComponent field : type.getRecordComponents()) {
+            values.add(sample(field.getName(), field.getGenericType()));
+        }
+        return type.getConstructor(
+                        Arrays.stream(type.getRecordComponents())
+                                .map(RecordComponent::getType)
+                                .toArray(Class<?>[]::new))
+                .newInstance(values.toArray());
+    }
+}

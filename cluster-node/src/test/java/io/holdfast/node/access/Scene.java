@@ -1,0 +1,144 @@
+package io.holdfast.node.access;
+
+import io.holdfast.agent.tls.Revocations;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.Level;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.client.SignedRequest;
+import io.holdfast.node.record.TestCluster;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.Command;
+import io.holdfast.standard.Deed;
+import io.holdfast.standard.GroupResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Rights;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.holdfast.node.rest.FakeNodeApi;
+import io.holdfast.node.rest.TestPki;
+import io.holdfast.node.rest.TlsIdentity;
+
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+
+/** A real record behind gate and four eyes. Client www of group web owns the one job and piece; crit and noncrit are of group daily. */
+final class Scene implements Desk {
+    static final UUID WWW = FakeNodeApi.CLIENT;
+    static final UUID HOLD = new UUID(9, 9);
+
+    final TestCluster cluster = TestCluster.create();
+    final FakeNodeApi fake = new FakeNodeApi("l1", "ACTIVE", true);
+    final List<String> reached = new ArrayList<>();
+    final List<Deed> deeds = new ArrayList<>();
+    final Map<String, Instant> revoked = new HashMap<>();
+    final Revocations revocations = subject -> Optional.ofNullable(revoked.get(subject));
+    Instant now = Instant.now();
+
+    private final TestPki pki = new TestPki(TestCluster.CLUSTER);
+    private final NodeApi gated =
+            Gate.before(
+                    new FourEyes(
+                                    "l1",
+                                    Apis.answering(this::answer),
+                                    this,
+                                    revocations,
+                                    (deed, _) -> deeds.add(deed),
+                                    () -> now)
+                            .api(),
+                    cluster::state,
+                    () -> now);
+
+    Scene() {
+        cluster.put(
+                new GroupResource("web", "nightly", "month", "disk").toResource(new UUID(9, 1)));
+        cluster.put(
+                TestCluster.client("www", "127.10.11.24:3456", "")
+                        .toResource(WWW, "Asia", Map.of("clientSecret.1", "c2VjcmV0")));
+        cluster.set(WWW, Map.of("group", "web"));
+        cluster.apply(
+                new Command.HoldAdd(HOLD, Optional.empty(), Optional.of(WWW), "ada", "case 7"));
+        cluster.put(
+                new Resource(
+                        new UUID(9, 2),
+                        "",
+                        "",
+                        "ops",
+                        Resource.Type.ALERT,
+                        Map.of("via", "slack"),
+                        Optional.empty(),
+                        Map.of("sealed.00.l1", "c2VjcmV0")));
+    }
+
+    private Object answer(Apis.Call call) {
+        fake.resources.clear();
+        state().resources()
+                .forEach(r -> fake.resources.add(ResourceView.of(r.resource(), r.version())));
+        Object answer = call.on(fake);
+        if (!call.route().startsWith("GET")) {
+            reached.add(call.name() + " by " + Caller.current().orElseThrow().id());
+        }
+        Edits.of(call, state())
+                .ifPresent(changes -> {
+                    changes.put().forEach(view -> cluster.put(view.toResource()));
+                    changes.delete().forEach(cluster::delete);
+                });
+        return answer;
+    }
+
+    /** The API as somebody with a new key sees it. */
+    NodeApi person(String name, String rights) {
+        Caller caller =
+                Caller.operator(name, Rights.parse(rights), null)
+                        .with(
+                                SignedRequest.sign(
+                                        new TlsIdentity(pki.operator(name, rights)),
+                                        "POST",
+                                        "/",
+                                        new byte[0],
+                                        now,
+                                        FakeNodeApi.JOB));
+        return Apis.answering(
+                call -> ScopedValue.where(Caller.CURRENT, caller).call(() -> call.on(gated)));
+    }
+
+    ResourceView view(String type, String name) {
+        return ResourceView.of(
+                state().resource(ResourceView.typeOf(type), name).orElseThrow().resource(), -1);
+    }
+
+    void assertForbidden(ThrowingCallable call, String words) {
+        List<String> before = List.copyOf(reached);
+        assertThatThrownBy(call)
+                .hasMessageContaining(words)
+                .matches(e -> ((ApiException) e).isForbidden());
+        assertThat(reached).isEqualTo(before);
+    }
+
+    @Override
+    public ClusterState state() {
+        return cluster.state();
+    }
+
+    @Override
+    public <T> T atLeader(Function<NodeApi, T> there, Supplier<T> here) {
+        return here.get();
+    }
+
+    @Override
+    public Saved<?> write(List<Command> commands) {
+        commands.forEach(cluster::apply);
+        return new Saved<>(Level.PROTECTED, null, "1.local", TestCluster.LOCAL_LINEAGE, 1, "");
+    }
+}
