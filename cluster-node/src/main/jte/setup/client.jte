@@ -40,7 +40,7 @@
         @if(backup != null)<p class="bad">${backup.message()} <a href="/jobs/${backup.id().toString()}">See the job</a></p>@endif
         @if(!model.unknown().isEmpty())<p class="warn">Its jobs are not known. ${model.unknown()}</p>@endif
         @if(Commands.may(visit, "backup"))
-          <form class="space" method="post" action="${Links.to("/start/backup", "client", model.name(), "run", visit.field("run"))}">@template.kit.csrf(visit)<button class="btn primary">Back up now</button></form>
+          <form class="space" method="post" action="${Links.to("/start/backup", "client", model.name())}">@template.kit.csrf(visit)<button class="btn primary">Back up now</button></form>
           @template.kit.cli(Links.command("backup", model.name()))
         @endif</div>
     @endif

@@ -58,7 +58,9 @@ public record NewClient(
     }
 
     /** What {@code client add --json} prints. */
-    record Added(List<Line> join) {}
+    record Added(Lines result) {}
+
+    record Lines(List<Line> join) {}
 
     /** The form that comes before. */
     public record Asking(Form form, @Nullable ApiException error) {}
@@ -134,10 +136,7 @@ public record NewClient(
                         Form.resources(visit, "invitation").stream()
                                 .map(ResourceView::name)
                                 .toList(),
-                        commands.named(visit)
-                                .filter(run -> run.offer().words().equals("client add"))
-                                .map(run -> run.json(Added.class).join())
-                                .orElse(List.of()));
+                        lines(commands.of(visit.person().caller()), name));
         JobView backup = null;
         String unknown = "";
         try {
@@ -164,19 +163,25 @@ public record NewClient(
                         name, ClientResource.of(client).sources(), agents, ready, backup, unknown));
     }
 
+    /** Those that this page has made for the client, unless the person has made newer ones since. */
+    private static List<Line> lines(List<Run> runs, String name) {
+        return runs.stream()
+                .filter(run ->
+                        run.state() == Run.State.DONE
+                                && run.offer().words().matches("client (add|enrol)")
+                                && name.equals(run.values().get("0")))
+                .findFirst()
+                .filter(run -> run.result().startsWith("{"))
+                .map(run -> run.json(Added.class).result().join())
+                .orElse(List.of());
+    }
+
     static HttpResponse<?> add(Visit visit, Commands commands) {
         Offer offer = offer(visit);
         Invocation invocation = new Invocation(offer, Form.changed(offer, visit::field));
         try {
-            Run run = commands.run(visit, invocation, "", true);
-            var _ = run.json(Added.class);
-            return visit.go(
-                    Links.to(
-                            "/start/client",
-                            "client",
-                            invocation.values().get("0"),
-                            "run",
-                            run.id()));
+            var _ = commands.json(visit, invocation, "", Added.class);
+            return visit.go(Links.to("/start/client", "client", invocation.values().get("0")));
         } catch (ApiException e) {
             return visit.page(
                     "setup/add", new Asking(Form.of(visit, offer, invocation.values()), e));
@@ -185,7 +190,7 @@ public record NewClient(
 
     static HttpResponse<?> backUp(Visit visit, Commands commands) {
         String name = visit.field("client");
-        String back = Links.to("/start/client", "client", name, "run", visit.field("run"));
+        String back = Links.to("/start/client", "client", name);
         Run run =
                 commands.run(
                         visit,
