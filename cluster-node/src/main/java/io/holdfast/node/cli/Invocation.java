@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.api.ApiException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -14,6 +15,12 @@ import java.util.stream.Collectors;
  */
 public final class Invocation {
     private static final Pattern PLAIN = Pattern.compile("[\\w@%+=:,./-]+");
+
+    // What is parsed or listed takes a hundred times its size, of a server's heap.
+    private static final int MOST_FILE_CHARS = 256_000;
+    private static final int MOST_CHARS = 64_000;
+    private static final int MOST_VALUES = 1_000;
+    private static final int MOST_LISTED = 5_000;
 
     /** One option or parameter; a flag has no value. */
     private record Given(Input input, String value) {}
@@ -94,6 +101,45 @@ public final class Invocation {
         return offer.inputs().stream()
                 .filter(i -> i.required() && given.stream().noneMatch(g -> g.input().equals(i)))
                 .toList();
+    }
+
+    /**
+     * Passes what is whole, and small enough to be run inside a server.
+     *
+     * @throws ApiException USAGE for any other
+     */
+    public void check() {
+        if (!missing().isEmpty()) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "This is needed: "
+                            + missing().stream().map(Input::label).collect(Collectors.joining(", "))
+                            + ".",
+                    "Fill it in.");
+        }
+        requireAtMost(given.size(), MOST_VALUES, "values");
+        requireAtMost(
+                given.stream().mapToInt(g -> g.value().length()).sum(),
+                MOST_CHARS,
+                "characters in the fields");
+        requireAtMost(
+                files.values().stream().mapToInt(String::length).sum(),
+                MOST_FILE_CHARS,
+                "characters in a file");
+        String limit = shown.getOrDefault("limit", "");
+        requireAtMost(
+                limit.matches("[0-9]{0,8}") ? Integer.parseInt("0" + limit) : Integer.MAX_VALUE,
+                MOST_LISTED,
+                "as a limit, in digits");
+    }
+
+    private static void requireAtMost(int found, int most, String what) {
+        if (found > most) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "The console takes at most " + Text.count(most) + " " + what + ".",
+                    "For more, run the command in a shell.");
+        }
     }
 
     /** What does the same in a shell. It has no secret: those stand in the files that it names. */

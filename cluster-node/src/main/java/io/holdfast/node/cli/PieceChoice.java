@@ -28,6 +28,7 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
             "An id as pieces shows it, its beginning, or CLIENT:/PATH for the newest backup of"
                     + " that.";
 
+    private static final int MOST_COUNTED = 5_000;
     private static final Set<String> GONE = Set.of("EXPIRED", "LOST");
 
     PieceChoice(PieceView piece, String path) {
@@ -90,12 +91,17 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
                 text.matches("[0-9a-f][0-9a-f-]{3,}")
                         ? PiecePages.all(cluster)
                                 .filter(p -> p.piece().toString().startsWith(text))
+                                .limit(MOST_COUNTED)
                                 .toList()
                         : List.of();
         if (found.size() > 1) {
             throw new Problem(
                     ExitCode.USAGE,
-                    Text.count(found.size()) + " data pieces begin with " + text + ".",
+                    Text.count(found.size())
+                            + (found.size() == MOST_COUNTED ? " or more" : "")
+                            + " data pieces begin with "
+                            + text
+                            + ".",
                     "Type more of it: "
                             + found.stream()
                                     .limit(5)

@@ -4,7 +4,6 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Origin;
 import io.holdfast.node.cli.Hosted;
-import io.holdfast.node.cli.Input;
 import io.holdfast.node.cli.Invocation;
 import io.holdfast.node.cli.Offer;
 import io.micronaut.http.HttpResponse;
@@ -17,7 +16,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 
 /**
  * Runs commands of {@code holdfast} in this process, each as the person who asks ({@link Hosted}), and keeps what they have
@@ -88,20 +86,11 @@ public final class Commands {
     /**
      * Starts a command, and waits some seconds for its end; with {@code json}, a minute.
      *
-     * @throws ApiException when it is not started: the person may not, a value is missing, or too many run
+     * @throws ApiException when it is not started: the person may not, a value does not fit, or too many run
      */
     public Run run(Visit visit, Invocation invocation, String typed, boolean json) {
         require(visit, invocation.offer());
-        if (!invocation.missing().isEmpty()) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    "This is needed: "
-                            + invocation.missing().stream()
-                                    .map(Input::label)
-                                    .collect(Collectors.joining(", "))
-                            + ".",
-                    "Fill it in.");
-        }
+        invocation.check();
         Origin origin = Origin.of(visit.request().getRemoteAddress());
         Path context = visit.person().context();
         Run run =
