@@ -38,7 +38,7 @@ import javax.crypto.spec.SecretKeySpec;
  * 4       1      version, 2
  * 5       1      holder: 1 a P-256 key, 2 a passphrase
  * 6       1      content: 1 domain secret, 2 client secret, 3 content key of a piece's root,
- *                4 private recovery key (PKCS #8), 5 the cluster's private key (PKCS #8), 70 secret of an alert
+ *                4 private recovery key (PKCS #8), 5 the cluster's private key (PKCS #8), 70 secret of an alert, 85 of single sign-on
  * 7       1      reserved, 0
  * 8       32     subject: the domain's or client's UUID and 16 zeros; the id of the PIECE frame
  *                a P-256 key:
@@ -94,6 +94,8 @@ public final class KeySlot {
         ROOT_KEY(3),
         /** The password or URL that an alert is sent with. */
         ALERT_SECRET(70),
+        /** What opens an account of single sign-on, or the secret that its provider wants. */
+        SIGN_ON_SECRET(85),
         /** The private half of the cluster's recovery key. */
         RECOVERY_KEY(4),
         /** The private key that signs the MBR. */
@@ -220,6 +222,7 @@ public final class KeySlot {
         return switch (content) {
             case DOMAIN_SECRET -> "secret of a dedup domain";
             case CLIENT_SECRET -> "secret of a client";
+            case SIGN_ON_SECRET -> "a secret of single sign-on";
             case ALERT_SECRET -> "secret of an alert";
             case ROOT_KEY -> "key of a data piece";
             case RECOVERY_KEY -> "recovery key";

@@ -78,6 +78,10 @@ public record Resource(
         FOUR_EYES,
         /** Somebody with an operator's certificate. */
         OPERATOR,
+        /** A user of the console, or an API token. */
+        ACCOUNT,
+        /** The provider of single sign-on. */
+        SIGN_ON,
         /** Who is told what, and how. */
         ALERT,
         /** Certificates that nobody accepts any more. */

@@ -95,6 +95,7 @@ public final class ResourceFields {
                     case DOMAIN_KEY -> DomainKeyResource.of(resource).toResource(id);
                     case APPROVAL, FOUR_EYES -> resource;
                     case REHEARSAL -> RehearsalResource.of(resource).toResource(id);
+                    case ACCOUNT, SIGN_ON -> resource;
                     case OPERATOR -> OperatorResource.of(resource).toResource(id);
                     case INVITATION, REVOCATION -> resource;
                 };

@@ -208,6 +208,7 @@ class FormatsTest {
                                 case APPROVAL, FOUR_EYES -> resource;
                                 case REHEARSAL -> RehearsalResource.of(resource).toResource(ID);
                                 case INVITATION -> resource;
+                                case ACCOUNT, SIGN_ON -> resource;
                                 case OPERATOR -> OperatorResource.of(resource).toResource(ID);
                                 case REVOCATION -> RevocationResource.of(resource).toResource(ID);
                             };

@@ -33,6 +33,13 @@ final class Rules {
         cluster();
         clients();
         whole(Permission.AUDIT, "audit", "auditPart", "verifyAudit");
+        people();
+    }
+
+    private void people() {
+        anybody("changeOwnAccount");
+        whole(Permission.AUDIT, "accounts");
+        whole(Permission.REVOKE, "deleteAccount");
     }
 
     /** Sums cannot be narrowed afterwards: the first two are made of the caller's clients alone. */

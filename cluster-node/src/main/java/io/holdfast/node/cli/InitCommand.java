@@ -3,6 +3,7 @@ package io.holdfast.node.cli;
 import io.holdfast.node.init.ClusterFiles;
 import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.ClusterPlan;
+import io.holdfast.node.init.Pass;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
@@ -177,11 +178,11 @@ final class InitCommand implements Callable<Integer> {
                                                 .findFirst()
                                         : Optional.empty());
         char[] passphrase = Passphrases.read(passphraseFile, true);
+        ClusterInit init = new ClusterInit(InstantSource.system(), new SecureRandom());
+        Pass first = init.inviteFirstUser();
         Mbr mbr;
         try {
-            mbr =
-                    new ClusterInit(InstantSource.system(), new SecureRandom())
-                            .create(folder, plan, operator, passphrase);
+            mbr = init.create(folder, plan, operator, passphrase);
         } finally {
             Arrays.fill(passphrase, '\0');
         }
@@ -193,6 +194,9 @@ final class InitCommand implements Callable<Integer> {
         result.put("epoch", mbr.epoch().toString());
         result.put("lineage", mbr.lineage());
         result.put("context", context.toString());
+        String link = first.link(mbr.nodes(Site.LOCAL).getFirst().rest());
+        result.put("user", ClusterInit.firstUser(operator));
+        result.put("link", link);
         StringBuilder text = new StringBuilder();
         text.append("Cluster ").append(mbr.name()).append(' ').append(mbr.cluster());
         text.append(" is written to ").append(folder).append("\n\n");
@@ -214,6 +218,12 @@ final class InitCommand implements Callable<Integer> {
             text.append(
                     "\nWith one site, backups are UNPROTECTED. Later: holdfast site add dr --host HOST\n");
         }
+        text.append(
+                "\nOnce the nodes run, choose the password of user %s in a browser. This link works once, within %d hours; keep it secret:\n  %s\n"
+                        .formatted(
+                                ClusterInit.firstUser(operator),
+                                ClusterInit.FIRST_LINK.toHours(),
+                                link));
         text.append("\nThen: export HOLDFAST_CONTEXT=").append(context);
         text.append("\nTake away:    ").append(ClusterFiles.rootAuthority(folder));
         text.append(", to a safe place, and delete it here: no daily work needs it.");

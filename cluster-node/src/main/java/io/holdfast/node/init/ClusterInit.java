@@ -2,6 +2,7 @@ package io.holdfast.node.init;
 
 import io.holdfast.agent.DurableFile;
 import io.holdfast.agent.pki.CertificateAuthority;
+import io.holdfast.agent.pki.Credentials;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.Revocations;
 import io.holdfast.chunk.WrongPassphrase;
@@ -65,17 +66,32 @@ public final class ClusterInit {
     /** For how long certificates of all but agents are valid. */
     public static final Duration MEMBER_VALIDITY = Duration.ofDays(2 * 365);
 
+    /** For how long the link of the first user works. */
+    public static final Duration FIRST_LINK = Duration.ofHours(24);
+
     private static final Duration AUTHORITY_VALIDITY = Duration.ofDays(10 * 365);
     private static final Duration RETENTION = Duration.ofDays(35);
     private static final String LOCATION = "/mtree/backup";
 
     private final InstantSource clock;
     private final SecureRandom random;
+    private Optional<Pass> firstUser = Optional.empty();
 
     /** With the clock for validity and ids, and the source of every key. */
     public ClusterInit(InstantSource clock, SecureRandom random) {
         this.clock = clock;
         this.random = random;
+    }
+
+    /** Lets the cluster begin with an administrator for the console, and gives what stands in that one's link. */
+    public Pass inviteFirstUser() {
+        firstUser = Optional.of(new Pass(id(), Seal.random(random)));
+        return firstUser.get();
+    }
+
+    /** The name of the first user, which must not be the first operator's. */
+    public static String firstUser(String operator) {
+        return operator.equals("admin") ? "administrator" : "admin";
     }
 
     /**
@@ -121,7 +137,7 @@ public final class ClusterInit {
                         lineage,
                         Chunking.DEFAULT);
         List<Resource> resources = resources(plan, operator, passphrase);
-        String seed = SeedFile.print(resources);
+
         KeyPair clusterKey = CertificateAuthority.generateKeyPair(random);
         String mbrText = MbrFormat.print(mbr, clusterKey.getPrivate());
 
@@ -136,6 +152,13 @@ public final class ClusterInit {
         DurableFile.writePrivate(
                 folder.resolve("mbr.json"),
                 (mbrText + MbrFormat.keysLine(keys.toJson())).getBytes(StandardCharsets.UTF_8));
+        Path own = folder.resolve("operator/identity");
+        members.enrol(PeerIdentity.OPERATOR, operator, MEMBER_VALIDITY, List.of()).save(own);
+        share(resources, passphrase).save(own);
+        if (firstUser.isPresent()) {
+            resources.add(invited(firstUser.get(), members, operator, own));
+        }
+        String seed = SeedFile.print(resources);
         ClusterFiles.write(folder.resolve("resources.json"), seed);
         List<OperatorContext.Node> contextNodes = new ArrayList<>();
         for (Site site : plan.sites()) {
@@ -158,14 +181,26 @@ public final class ClusterInit {
                 }
             }
         }
-        Path own = folder.resolve("operator/identity");
-        members.enrol(PeerIdentity.OPERATOR, operator, MEMBER_VALIDITY, List.of()).save(own);
-        share(resources, passphrase).save(own);
+
         ClusterFiles.write(
                 ClusterFiles.context(folder),
                 OperatorContext.print(
                         cluster, plan.name(), operator, "identity", "..", contextNodes));
         return mbr;
+    }
+
+    private Resource invited(
+            Pass link, CertificateAuthority members, String operator, Path identity)
+            throws IOException {
+        String name = firstUser(operator);
+        Credentials user = members.enrol(PeerIdentity.OPERATOR, name, MEMBER_VALIDITY, List.of());
+        return Account.begin(link.account(), name, user.chain(), operator)
+                .underLink(
+                        link,
+                        clock.instant().plus(FIRST_LINK),
+                        Wallet.of(user.key(), identity),
+                        random)
+                .toResource();
     }
 
     private static DomainShare share(List<Resource> resources, char[] passphrase)

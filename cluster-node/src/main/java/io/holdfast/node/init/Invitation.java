@@ -125,7 +125,7 @@ public record Invitation(
 
     /** Any resource as it is listed. A parcel leaves by the door alone: else an old token and any operator's account would open it. */
     public static ResourceView shown(Resource resource, long version) {
-        ResourceView view = ResourceView.of(resource, version);
+        ResourceView view = Account.withoutSecrets(ResourceView.of(resource, version));
         return resource.type() == Resource.Type.INVITATION
                 ? view.without(PARCEL).without(SCRIPT)
                 : view;

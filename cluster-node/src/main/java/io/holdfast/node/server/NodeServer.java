@@ -27,7 +27,7 @@ import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.OwnStore;
 import io.holdfast.node.config.RoleFile;
-import io.holdfast.node.console.Sessions;
+import io.holdfast.node.console.people.Visitors;
 import io.holdfast.node.history.Chronicle;
 import io.holdfast.node.history.HistoryService;
 import io.holdfast.node.jobs.JobJournal;
@@ -36,6 +36,7 @@ import io.holdfast.node.jobs.Protector;
 import io.holdfast.node.jobs.Scheduler;
 import io.holdfast.node.jobs.Successors;
 import io.holdfast.node.lifetime.Garbage;
+import io.holdfast.node.people.OpenSessions;
 import io.holdfast.node.record.Acknowledgements;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.MbrFile;
@@ -53,6 +54,7 @@ import io.holdfast.node.service.JobSearch;
 import io.holdfast.node.service.LeaderView;
 import io.holdfast.node.service.Metrics;
 import io.holdfast.node.service.NodeService;
+import io.holdfast.node.service.PeopleService;
 import io.holdfast.node.service.Status;
 import io.holdfast.node.site.GroupWatch;
 import io.holdfast.node.site.NodeSiteHandler;
@@ -571,6 +573,8 @@ final class NodeServer implements AutoCloseable {
         certificates.start(controller.tempo());
         own(clerk).start(controller.tempo());
         List<Object> parts = new ArrayList<>(List.of(api));
+        PeopleService people = new PeopleService(api.serving(), log, tls, config.identity(), clock);
+        parts.add(people);
         parts.add(clerk.api());
         parts.add(HistoryService.of(site, log::state, peers, status::stores, protector, clock));
         parts.add(new JobSearch(log::state, api, journal, protector, clock));
@@ -589,7 +593,8 @@ final class NodeServer implements AutoCloseable {
                                     Invitations.of(config, tls, api, alarms, clock),
                                     audit,
                                     log::state)));
-            Sessions sessions = _ -> Optional.empty();
+            Visitors sessions =
+                    new Visitors(own(new OpenSessions(config, tls, people, clock)), audit);
             events.to(
                     own(
                             new NodeConsole(

@@ -7,6 +7,7 @@ import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.Invitation;
+import io.holdfast.node.init.SignOn;
 import io.holdfast.node.lifetime.Garbage;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.RecordView;
@@ -111,6 +112,15 @@ final class ResourceService {
                         ApiException.Kind.USAGE,
                         "Refused: revocations are signed by who revokes",
                         "See: holdfast client revoke --help");
+            }
+            if (resource.type() == Resource.Type.ACCOUNT) {
+                throw new ApiException(
+                        ApiException.Kind.USAGE,
+                        "Refused: users and tokens have calls of their own",
+                        "See: holdfast user --help");
+            }
+            if (resource.type() == Resource.Type.SIGN_ON) {
+                var _ = SignOn.of(resource.info());
             }
             if (resource.type() == Resource.Type.INVITATION) {
                 var _ = Invitation.of(resource);

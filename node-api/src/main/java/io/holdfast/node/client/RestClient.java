@@ -163,6 +163,24 @@ public final class RestClient {
         return parse(answer, true, type);
     }
 
+    /**
+     * Sends a request as a script has written it, signed where it may change something, and gives the answer as it comes.
+     *
+     * @param path begins with {@code /api/v1/}; with its query
+     */
+    public HttpResponse<String> relay(String method, String path, byte[] body) {
+        boolean write = !method.equals("GET") && !method.equals("HEAD");
+        HttpRequest.Builder request =
+                request(path.substring(API.length()), MOVE)
+                        .setHeader("Accept", "*/*")
+                        .header(Origin.HEADER, Origin.current().onward());
+        if (write) {
+            request.method(method, publisher(body)).header("Content-Type", "application/json");
+            signed(method, path, body).ifPresent(s -> s.headers().forEach(request::header));
+        }
+        return send(request.build(), write);
+    }
+
     private static HttpRequest.BodyPublisher publisher(byte[] content) {
         return content.length == 0
                 ? HttpRequest.BodyPublishers.noBody()

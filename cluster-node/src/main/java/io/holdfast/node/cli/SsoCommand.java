@@ -1,0 +1,168 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.agent.pki.Pem;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.Pass;
+import io.holdfast.node.init.SignOn;
+import io.holdfast.standard.Resource;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Single sign-on by OpenID Connect. */
+@Command(
+        name = "sso",
+        description = "Single sign-on to the web console, by OpenID Connect.",
+        subcommands = {SsoCommand.Change.class, SsoCommand.Show.class, SsoCommand.Remove.class},
+        footer = {"", "Example: holdfast sso show"})
+final class SsoCommand {
+    private static Optional<ResourceView> recorded(ClusterClient cluster) {
+        return cluster.read(api -> api.resources(Resource.Type.SIGN_ON.word())).stream()
+                .filter(r -> r.name().equals(SignOn.NAME))
+                .findFirst();
+    }
+
+    static ResourceView required(ClusterClient cluster) {
+        return recorded(cluster)
+                .orElseThrow(() ->
+                        new Problem(
+                                ExitCode.FAILED,
+                                "This cluster has no single sign-on.",
+                                "See: holdfast sso set --help"));
+    }
+
+    private static String text(SignOn provider, ClusterClient cluster) {
+        return "People sign in at %s, where this cluster is client %s. They are known by the claim %s.%nAllow these redirect addresses there, under the names that browsers use:%n"
+                        .formatted(provider.issuer(), provider.client(), provider.nameClaim())
+                + cluster.context().nodes().stream()
+                        .map(n -> "  " + Pass.console(n.rest()) + SignOn.WAY_BACK + "\n")
+                        .collect(Collectors.joining())
+                + "Let somebody in: holdfast user add NAME --role ROLE --sso WHO\n";
+    }
+
+    /** Names the provider. */
+    @Command(
+            name = "set",
+            description =
+                    "Name the provider, with all its settings. Users with a password do not depend on it.",
+            footer = {
+                "",
+                "Example: holdfast sso set https://id.acme.example/realms/it --client-id holdfast --secret-file secret.txt"
+            })
+    static final class Change extends ApiCommand {
+        private static final int MAX_PEM_BYTES = 16 << 10;
+
+        @Parameters(
+                index = "0",
+                paramLabel = "ISSUER",
+                description = "The provider's address, exactly as in its tokens.")
+        private String issuer = "";
+
+        @Option(
+                names = "--client-id",
+                required = true,
+                paramLabel = "ID",
+                description = "What the provider calls this cluster.")
+        private String client = "";
+
+        @Option(
+                names = "--secret-file",
+                paramLabel = "FILE",
+                description = "First line: that client's secret. Default: it is a public client.")
+        private @Nullable Path secretFile;
+
+        @Option(
+                names = "--name-claim",
+                paramLabel = "CLAIM",
+                description =
+                        "Says who somebody is; nobody must be able to choose it. Default: email, where it is verified.")
+        private String nameClaim = "email";
+
+        @Option(
+                names = "--key-claim",
+                paramLabel = "CLAIM",
+                description =
+                        "In which the provider keeps a secret for each user. Without one, a stolen node can act as these users.")
+        private String keyClaim = "";
+
+        @Option(
+                names = "--file",
+                paramLabel = "FILE",
+                description =
+                        "The authority that certifies the provider, in PEM. Default: a public one.")
+        private @Nullable Path authority;
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws IOException {
+            String pem = authority == null ? "" : Pem.text(Pem.readCertificates(authority));
+            if (pem.length() > MAX_PEM_BYTES) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        authority + " has too many certificates.",
+                        "Name a file with the provider's authority alone.");
+            }
+            SignOn open = new SignOn(issuer, client, "", nameClaim, keyClaim, pem);
+            Accounts accounts = new Accounts(cluster);
+            SignOn next =
+                    secretFile == null
+                            ? open
+                            : open.withSecret(
+                                    Accounts.secret(secretFile),
+                                    accounts.nodesKey(),
+                                    new SecureRandom());
+            Optional<ResourceView> old = recorded(cluster);
+            ResourceView view =
+                    ResourceView.of(
+                            next.toResource(old.map(ResourceView::id).orElseGet(Jobs::newId)), -1);
+            Saved<ResourceView> saved = cluster.write(api -> api.putResource(view));
+            boolean another =
+                    old.filter(o -> !SignOn.of(o.info()).binding().equals(next.binding()))
+                            .isPresent();
+            output.saved(
+                    saved.with(saved.result().without(SignOn.SECRET)),
+                    text(next, cluster)
+                            + (another
+                                    ? "Users of the provider before cannot sign in until: holdfast user set NAME --sso WHO"
+                                    : ""));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Shows the provider. */
+    @Command(
+            name = "show",
+            description = "Show the provider, and what it has to know.",
+            footer = {"", "Example: holdfast sso show --json"})
+    static final class Show extends ApiCommand {
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            ResourceView view = required(cluster);
+            output.result(view, text(SignOn.of(view.info()), cluster));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Forgets the provider. */
+    @Command(
+            name = "remove",
+            description = "Turn single sign-on off. Its users stay, and cannot sign in again.",
+            footer = {"", "Example: holdfast sso remove"})
+    static final class Remove extends ApiCommand {
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            UUID id = required(cluster).id();
+            output.saved(
+                    cluster.write(api -> api.deleteResource(id)),
+                    "Single sign-on is off. Open sessions go on; to end them: holdfast user remove NAME");
+            return ExitCode.DONE;
+        }
+    }
+}

@@ -1,0 +1,151 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.AccountView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.Account;
+import io.holdfast.node.init.ClusterInit;
+import io.holdfast.node.init.Pass;
+import io.holdfast.node.init.Seal;
+import io.holdfast.standard.Rights;
+import io.holdfast.standard.TimeSpan;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** API tokens: how scripts ask without a certificate. */
+@Command(
+        name = "token",
+        description = "API tokens: for scripts, each with a role and an end.",
+        subcommands = {
+            TokenCommand.Add.class,
+            TokenCommand.Listing.class,
+            TokenCommand.Revoke.class
+        },
+        footer = {"", "Example: holdfast token add grafana --role viewer"})
+final class TokenCommand {
+    private static String account(String name) {
+        return name.startsWith(Account.TOKEN_PREFIX) ? name : Account.TOKEN_PREFIX + name;
+    }
+
+    /** Adds a token. */
+    @Command(
+            name = "add",
+            description = "Make a token, and print it once. Needs the passphrase.",
+            footer = {
+                "",
+                "Example: holdfast token add deploy --role backup-operator:group=web --valid 30d"
+            })
+    static final class Add extends ApiCommand {
+        @Parameters(
+                index = "0",
+                paramLabel = "NAME",
+                description = "Stands in the audit as token.NAME.")
+        private String name = "";
+
+        @Option(
+                names = "--role",
+                required = true,
+                paramLabel = "ROLE",
+                description = Accounts.ROLES)
+        private String role = "";
+
+        @Option(
+                names = "--valid",
+                paramLabel = "TIME",
+                description = "For how long it works; at most 730d. Default: 90d.")
+        private String valid = "90d";
+
+        @Mixin private Members members = new Members();
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws IOException {
+            Rights rights = Rights.parse(role);
+            Duration life = TimeSpan.parse(valid);
+            if (!life.isPositive() || life.compareTo(ClusterInit.MEMBER_VALIDITY) > 0) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "A token cannot work for " + valid + ".",
+                        "Give --valid a time of at most 730d.");
+            }
+            Accounts accounts = new Accounts(cluster);
+            accounts.requireFree(account(name));
+            Accounts.Fresh fresh =
+                    accounts.fresh(
+                            account(name),
+                            Optional.empty(),
+                            members.open(cluster.context().clusterDir()).giving(rights),
+                            life);
+            SecureRandom random = new SecureRandom();
+            Pass pass = new Pass(fresh.account().id(), Seal.random(random));
+            Saved<AccountView> saved =
+                    accounts.add(
+                            fresh.account()
+                                    .underToken(pass, fresh.wallet().withoutShares(), random));
+            Moment until = saved.result().until();
+            String api = Pass.console(accounts.best()) + "/api/v1";
+            output.saved(
+                    saved.with(
+                            new TreeMap<>(
+                                    Map.of(
+                                            "name",
+                                            account(name),
+                                            "token",
+                                            pass.print(),
+                                            "until",
+                                            until,
+                                            "api",
+                                            api))),
+                    "This token is %s until %s. It is shown only now:%n%n  %s%n%nSend it in the header 'Authorization: Bearer TOKEN', as to %s/status"
+                            .formatted(rights.title(), Text.time(until), pass.print(), api));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Lists tokens. */
+    @Command(
+            name = "list",
+            description = "List the tokens.",
+            footer = {"", "Example: holdfast token list --json"})
+    static final class Listing extends ApiCommand {
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            List<AccountView> tokens = new Accounts(cluster).tokens();
+            output.result(tokens, Accounts.table("token", tokens));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Revokes a token. */
+    @Command(
+            name = "revoke",
+            description = "End a token now, at both sites.",
+            footer = {"", "Example: holdfast token revoke deploy --reason 'was in a log'"})
+    static final class Revoke extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast token list.")
+        private String name = "";
+
+        @Mixin private Confirmation confirmation = new Confirmation();
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            Accounts accounts = new Accounts(cluster);
+            AccountView token = Accounts.named(accounts.tokens(), "token", account(name));
+            confirmation.require(
+                    cluster.context().name(),
+                    "Scripts that use " + token.name() + " will be refused.",
+                    output);
+            output.saved(
+                    accounts.remove(token, confirmation.reason()), "Revoked " + token.name() + ".");
+            return ExitCode.DONE;
+        }
+    }
+}

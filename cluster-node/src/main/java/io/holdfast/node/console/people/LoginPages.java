@@ -1,0 +1,119 @@
+package io.holdfast.node.console.people;
+
+import io.holdfast.node.api.Origin;
+import io.holdfast.node.console.Open;
+import io.holdfast.node.console.Pages;
+import io.holdfast.node.console.Visit;
+import io.holdfast.node.people.Denied;
+import io.holdfast.node.people.SignIns;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.HttpStatus;
+import io.micronaut.http.MutableHttpResponse;
+import io.micronaut.http.annotation.Get;
+import io.micronaut.http.annotation.Post;
+import java.net.InetAddress;
+
+/** Signing in and out. */
+@Pages
+public class LoginPages {
+    private final Visitors visitors;
+
+    /**
+     * What a form for signing in shows.
+     *
+     * @param subject of the first form the provider's host, of the second one the ticket, of a link the user; or empty
+     * @param error what went wrong; or empty
+     */
+    public record Form(String subject, String error) {}
+
+    LoginPages(Visitors visitors) {
+        this.visitors = visitors;
+    }
+
+    private MutableHttpResponse<?> form(Visit visit, String error) {
+        return visit.page("people/login", new Form("", error));
+    }
+
+    @Open
+    @Get("/login")
+    HttpResponse<?> show(Visit visit) {
+        return visit.isSignedIn() ? visit.go(visit.field("back")) : form(visit, "");
+    }
+
+    @Open
+    @Post("/login")
+    HttpResponse<?> password(Visit visit) {
+        InetAddress from = visit.request().getRemoteAddress().getAddress();
+        String browser = Visitors.cookie(visit.request(), Visitors.BROWSER);
+        return Visitors.attempt(
+                visit,
+                () ->
+                        next(
+                                visit,
+                                visitors.signIns.password(
+                                        visit.field("name"),
+                                        visit.field("password"),
+                                        from,
+                                        browser)),
+                error -> form(visit, error));
+    }
+
+    private static HttpResponse<?> next(Visit visit, SignIns.Step step) {
+        return switch (step) {
+            case SignIns.In in -> Visitors.signedIn(visit.go(visit.field("back")), in);
+            case SignIns.NeedsCode half -> visit.page("people/code", new Form(half.ticket(), ""));
+        };
+    }
+
+    @Open
+    @Post("/login/code")
+    HttpResponse<?> code(Visit visit) {
+        String ticket = visit.field("ticket");
+        return Visitors.attempt(
+                visit,
+                () -> next(visit, visitors.signIns.code(ticket, visit.field("code"))),
+                error ->
+                        visitors.signIns.awaitsCode(ticket)
+                                ? visit.page("people/code", new Form(ticket, error))
+                                : form(visit, error));
+    }
+
+    @Open
+    @Get("/login/first")
+    HttpResponse<?> link(Visit visit) {
+        return first(visit, "");
+    }
+
+    private MutableHttpResponse<?> first(Visit visit, String error) {
+        try {
+            return visit.page(
+                    "people/first",
+                    new Form(visitors.own(visit).invited(visit.field("pass")), error));
+        } catch (Denied e) {
+            return form(visit, e.getMessage()).status(HttpStatus.FORBIDDEN);
+        }
+    }
+
+    @Open
+    @Post("/login/first")
+    HttpResponse<?> choose(Visit visit) {
+        return Visitors.attempt(
+                visit,
+                () ->
+                        Visitors.signedIn(
+                                visit.done("/", "Your password is set"),
+                                visitors.own(visit)
+                                        .choose(visit.field("pass"), Visitors.chosen(visit))),
+                error -> first(visit, error));
+    }
+
+    @Post("/logout")
+    HttpResponse<?> out(Visit visit) {
+        return Origin.of(visit.request().getRemoteAddress())
+                .during(() -> {
+                    visitors.signIns.out(Visitors.session(visit));
+                    return visit.done("/login", "You are signed out")
+                            .cookie(Visitors.cookie(Visitors.SESSION, "").maxAge(0));
+                });
+    }
+}

@@ -1,0 +1,39 @@
+package io.holdfast.node.init;
+
+import io.holdfast.standard.Endpoint;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A secret that names its {@link Account}: an API token, or what stands in a link. It is written {@code
+ * holdfast_ACCOUNT_SECRET}, so that a scanner for leaked secrets can know it.
+ */
+public record Pass(UUID account, Seal secret) {
+    private static final Pattern FORM =
+            Pattern.compile("holdfast_([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})_([\\w-]{43})");
+
+    /** Reads {@link #print}; empty for anything else. */
+    public static Optional<Pass> parse(String text) {
+        Matcher parts = FORM.matcher(text);
+        return parts.matches()
+                ? Seal.parse(parts.group(2)).map(s -> new Pass(UUID.fromString(parts.group(1)), s))
+                : Optional.empty();
+    }
+
+    /** The address of the console of the node whose REST API is there. */
+    public static String console(Endpoint rest) {
+        return "https://" + Endpoint.of(rest.host(), rest.requirePort() + 1);
+    }
+
+    /** With its secret. */
+    public String print() {
+        return "holdfast_" + account + "_" + secret.print();
+    }
+
+    /** Where its holder chooses a password, at the node whose REST API is there. */
+    public String link(Endpoint rest) {
+        return console(rest) + "/login/first?pass=" + print();
+    }
+}

@@ -1,0 +1,97 @@
+package io.holdfast.node.people;
+
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Slows down who guesses passwords, and nobody else. Wrong tries count against where they come from, never against a name alone:
+ * else a stranger could lock the operator out on the day of a disaster.
+ *
+ * <p>One password is hashed at a time, which bounds memory and processor. Sources that were wrong more than twice queue among themselves
+ * first, so at most one of them stands before anybody else. Thread-safe; blocks.
+ */
+final class Throttle {
+    /** Wrong tries of one source at one name before it has to wait. */
+    static final int FREE = 5;
+
+    private static final int FREE_FOR_ALL_NAMES = 30;
+    private static final int SLIPS = 2;
+    private static final int MOST_WAITING = 64;
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+    private final Tries byName = new Tries(FREE);
+    private final Tries bySource = new Tries(FREE_FOR_ALL_NAMES);
+    private final Semaphore hashing = new Semaphore(1, true);
+    private final Semaphore suspects = new Semaphore(1, true);
+    private final InstantSource clock;
+
+    Throttle(InstantSource clock) {
+        this.clock = clock;
+    }
+
+    /** The source of an address: of IPv6 its network, since everybody has a whole one. */
+    static String source(InetAddress address) {
+        byte[] bytes = address.getAddress();
+        return HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, 8));
+    }
+
+    /** Tries a password; {@code guess} is empty for a wrong one. @throws Denied when it was not tried */
+    <T> Optional<T> attempt(String source, String name, Supplier<Optional<T>> guess) throws Denied {
+        String both = source + " " + name;
+        boolean suspect = begin(source, both) > SLIPS;
+        if (suspect) {
+            enter(suspects);
+        }
+        try {
+            Optional<T> result = hash(guess);
+            if (result.isPresent()) {
+                byName.forget(both);
+                bySource.takeBack(source);
+            }
+            return result;
+        } finally {
+            if (suspect) {
+                suspects.release();
+            }
+        }
+    }
+
+    private synchronized int begin(String source, String both) throws Denied {
+        var _ = byName.begin(both, clock.instant());
+        try {
+            return bySource.begin(source, clock.instant());
+        } catch (Denied e) {
+            byName.takeBack(both);
+            throw e;
+        }
+    }
+
+    /** Does work with Argon2id when it is its turn. */
+    <T> T hash(Supplier<T> work) throws Denied {
+        enter(hashing);
+        try {
+            return work.get();
+        } finally {
+            hashing.release();
+        }
+    }
+
+    private static void enter(Semaphore queue) throws Denied {
+        try {
+            if (queue.getQueueLength() < MOST_WAITING
+                    && queue.tryAcquire(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
+                return;
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        throw new Denied(
+                "Too many sign in at this node right now. Try again, or at another node.", true);
+    }
+}
