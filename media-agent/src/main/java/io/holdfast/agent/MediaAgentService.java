@@ -6,6 +6,8 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.files.FilesMethod;
 import io.holdfast.agent.files.ListJob;
+import io.holdfast.agent.find.IndexSearch;
+import io.holdfast.agent.find.NameIndex;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.Methods;
 import io.holdfast.agent.piece.JobFailed;
@@ -18,6 +20,8 @@ import io.holdfast.agent.proto.v1.CancelRequest;
 import io.holdfast.agent.proto.v1.DescribeReply;
 import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.proto.v1.FindOrder;
+import io.holdfast.agent.proto.v1.FindReply;
 import io.holdfast.agent.proto.v1.JobEvent;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.ListEntry;
@@ -87,6 +91,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     private final ContextCheck check;
     private final JobBook book;
     private final Orders orders;
+    private final NameIndex names;
 
     /** What the agent says it can do, with the version of each: the directions first, then its methods. */
     private final Map<String, String> versions = new LinkedHashMap<>();
@@ -139,6 +144,8 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         Methods methods = new Methods(files, others);
         List.of("READ", "WRITE", "LIST").forEach(name -> versions.put(name, options.version()));
         methods.all().forEach(method -> versions.put(method.name(), method.version()));
+        this.names =
+                new NameIndex(options.dataDir().resolve("names"), options.keys(), options.clock());
         this.book = JobBook.open(options.dataDir().resolve("jobs"));
         this.orders =
                 new Orders(
@@ -466,7 +473,32 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 });
     }
 
-    private static void sendEntry(Stream<ListEntry> stream, ListEntry entry) {
+    @Override
+    public void find(FindOrder order, StreamObserver<FindReply> replies) {
+        Stream<FindReply> stream = new Stream<>((ServerCallStreamObserver<FindReply>) replies);
+        try {
+            PeerIdentity.currentIn(SERVERS, "finding names");
+            Epoch epoch = check.accept(order.getContext()).epoch();
+            Thread.ofVirtual().name("find").start(() -> search(order, epoch, stream));
+        } catch (RuntimeException e) {
+            stream.fail(e);
+        }
+    }
+
+    private void search(FindOrder order, Epoch epoch, Stream<FindReply> stream) {
+        try {
+            IndexSearch.Result found = names.find(order, store -> orders.session(store, epoch));
+            sendEntry(stream, FindReply.newBuilder().setSummary(found.summary()).build());
+            found.paths()
+                    .forEach(path ->
+                            sendEntry(stream, FindReply.newBuilder().setPath(path).build()));
+            stream.complete();
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            stream.fail(told(e));
+        }
+    }
+
+    private static <T> void sendEntry(Stream<T> stream, T entry) {
         try {
             if (!stream.send(entry)) {
                 throw new CancellationException("nobody listens any more");
@@ -524,6 +556,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             open = jobs.values().stream().filter(job -> !job.hasEnded()).toList();
         }
         open.forEach(AgentJob::stop);
+        names.close();
         try {
             for (AgentJob job : open) {
                 if (!job.awaitEnd(STOP_MILLIS)) {

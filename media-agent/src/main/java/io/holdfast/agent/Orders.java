@@ -8,12 +8,14 @@ import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.agent.piece.RemoteStorage;
 import io.holdfast.agent.proto.v1.BackupOrder;
+import io.holdfast.agent.proto.v1.FindStore;
 import io.holdfast.agent.proto.v1.Grant;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.PieceFields;
 import io.holdfast.agent.proto.v1.RestoreOrder;
+import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.Grants;
@@ -188,6 +190,18 @@ final class Orders {
                     }
                 };
         return naming(storage, work);
+    }
+
+    /** A session in which the pieces of an order to find can be read. */
+    JobStorage session(FindStore store, Epoch epoch) throws IOException {
+        TicketBody ticket = Tickets.read(store.getTicket());
+        Endpoint storage = requireStorage(Identifier.parse(store.getInput()), "input");
+        return RemoteStorage.open(
+                client(storage, ticket.getStorage(), epoch),
+                Wire.uuid(ticket.getJob(), "job id"),
+                store.getInput(),
+                Purpose.RESTORE,
+                store.getTicket());
     }
 
     /** What opens a piece: the client's own keys, or what another one has granted. */

@@ -1,0 +1,236 @@
+package io.holdfast.agent.find;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.ManifestReader;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.PriorityQueue;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+/**
+ * Writes the next index from the old one and some new pieces, in one pass over all of them in the order of paths.
+ *
+ * <p>A manifest is a Merkle tree. Where a new piece has a folder whose node the index knows at that path, nothing below it
+ * is fetched: the new piece has there whatever the old one has. New pieces that share a folder read it once. Memory holds
+ * only the folders that are open, however many files there are.
+ */
+final class IndexMerge {
+    /** Of folders that are open at once: a backup may run beside this. */
+    private static final long MAX_HELD_BYTES = 32 << 20;
+
+    private static final int ROWS_BETWEEN_CHECKS = 4096;
+
+    private final PriorityQueue<Cursor> cursors =
+            new PriorityQueue<>((a, b) -> IndexFile.compare(a.path, b.path));
+    private final Deque<Known> known = new ArrayDeque<>();
+    private final BitSet kept = new BitSet();
+    private long heldBytes;
+
+    /** Asked now and then, with the number of paths so far; throws to end the pass. */
+    interface Check {
+        void goOn(long paths) throws IOException;
+    }
+
+    /** Below {@code folder}, the new pieces in {@code slots} have what the piece in the old slot {@code like} has. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Known(byte[] folder, int like, BitSet slots) {
+        boolean holds(byte[] path) {
+            return path.length > folder.length
+                    && path[folder.length] == '/'
+                    && Arrays.mismatch(folder, path) == folder.length;
+        }
+    }
+
+    /** An open folder, and what is left of it. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Folder(byte[] path, ManifestReader.EntryIterator rest) {}
+
+    /** The next entry of an open folder, in the new pieces of {@code slots}; or the root of a piece, which is in no folder. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Cursor(
+            byte[] path,
+            ManifestEntry entry,
+            PieceReader piece,
+            BitSet slots,
+            @Nullable Folder in,
+            long bytes) {}
+
+    private IndexMerge() {}
+
+    /**
+     * Does one pass.
+     *
+     * @param alive the pieces of the old index that stay
+     * @param added the new ones, by the ids of their PIECE frames
+     */
+    static void run(
+            IndexFile.Reader old,
+            Set<ChunkId> alive,
+            Map<ChunkId, PieceReader> added,
+            OutputStream target,
+            Check check)
+            throws IOException {
+        IndexMerge merge = new IndexMerge();
+        Map<ChunkId, Integer> slots = new HashMap<>(old.slots());
+        slots.keySet().retainAll(alive);
+        slots.values().forEach(merge.kept::set);
+        int slot = -1;
+        for (Map.Entry<ChunkId, PieceReader> piece : added.entrySet()) {
+            slot = merge.kept.nextClearBit(slot + 1);
+            slots.put(piece.getKey(), slot);
+            merge.begin(piece.getValue(), slot);
+        }
+        try {
+            merge.rows(old, new IndexFile.Writer(target, slots), check);
+        } catch (UncheckedIOException e) {
+            throw Objects.requireNonNull(e.getCause());
+        }
+    }
+
+    private void begin(PieceReader piece, int slot) throws IOException {
+        BitSet slots = new BitSet();
+        slots.set(slot);
+        byte[] source = piece.header().record().dataPiece().replaceAll("/+$", "").getBytes(UTF_8);
+        hold(new Cursor(source, piece.root(), piece, slots, null, 0));
+    }
+
+    private void rows(IndexFile.Reader old, IndexFile.Writer out, Check check) throws IOException {
+        byte[] oldPath = old.next() ? old.path() : null;
+        for (long paths = 0; oldPath != null || !cursors.isEmpty(); paths++) {
+            if (paths % ROWS_BETWEEN_CHECKS == 0) {
+                check.goOn(paths);
+            }
+            if (oldPath != null
+                    && (cursors.isEmpty()
+                            || IndexFile.compare(oldPath, cursors.element().path) <= 0)) {
+                out.row(oldPath, merged(oldPath, Version.parse(old.versions())));
+                oldPath = old.next() ? old.path() : null;
+            } else {
+                byte[] path = cursors.element().path;
+                out.row(path, merged(path, new ArrayList<>()));
+            }
+        }
+        out.flush();
+    }
+
+    /** Changes the versions that the old index has of a path into those of the new one. */
+    private List<Version> merged(byte[] path, List<Version> versions) throws IOException {
+        while (!known.isEmpty() && !known.element().holds(path)) {
+            known.pop();
+        }
+        List<Cursor> here = new ArrayList<>();
+        while (!cursors.isEmpty() && Arrays.equals(cursors.element().path, path)) {
+            here.add(cursors.remove());
+        }
+        // First, while slots mean old pieces: a new piece may have the slot of one that goes.
+        List<Known> below = here.isEmpty() ? List.of() : enter(path, here, versions);
+        versions.forEach(version -> carryOver(version.slots()));
+        below.forEach(known::push);
+        for (Cursor cursor : here) {
+            among(versions, Version.of(cursor.entry)).slots().or(cursor.slots);
+            heldBytes -= cursor.bytes;
+            if (cursor.in != null) {
+                advance(cursor.in, cursor.piece, cursor.slots);
+            }
+        }
+        return versions;
+    }
+
+    private void carryOver(BitSet slots) {
+        BitSet gained = new BitSet();
+        for (Known folder : known) {
+            if (slots.get(folder.like)) {
+                gained.or(folder.slots);
+            }
+        }
+        slots.and(kept);
+        slots.or(gained);
+    }
+
+    private static Version among(List<Version> versions, Version wanted) {
+        for (Version version : versions) {
+            if (version.isSame(wanted)) {
+                return version;
+            }
+        }
+        versions.add(wanted);
+        return wanted;
+    }
+
+    /** Opens the folders at this path that are new, each once, and answers those that are not. */
+    private List<Known> enter(byte[] path, List<Cursor> here, List<Version> old)
+            throws IOException {
+        List<Known> same = new ArrayList<>();
+        Map<ChunkId, BitSet> sharing = new HashMap<>();
+        for (Cursor cursor : here) {
+            if (cursor.entry.subtree().isEmpty() || path.length > IndexFile.MAX_FOLDER_BYTES) {
+                continue;
+            }
+            ChunkId node = cursor.entry.subtree().get().id();
+            BitSet slots = sharing.computeIfAbsent(node, _ -> new BitSet());
+            if (slots.isEmpty()) {
+                OptionalInt like =
+                        old.stream()
+                                .filter(v -> Objects.equals(node, v.node()))
+                                .flatMapToInt(v -> v.slots().stream())
+                                .findFirst();
+                if (like.isPresent()) {
+                    same.add(new Known(path, like.getAsInt(), slots));
+                } else {
+                    advance(
+                            new Folder(path, cursor.piece.iterator(cursor.entry)),
+                            cursor.piece,
+                            slots);
+                }
+            }
+            slots.or(cursor.slots);
+        }
+        return same;
+    }
+
+    private void advance(Folder folder, PieceReader piece, BitSet slots) throws IOException {
+        if (folder.rest.hasNext()) {
+            ManifestEntry entry = folder.rest.next();
+            byte[] path =
+                    ByteBuffer.allocate(folder.path.length + 1 + entry.name().length)
+                            .put(folder.path)
+                            .put((byte) '/')
+                            .put(entry.name())
+                            .array();
+            hold(
+                    new Cursor(
+                            path,
+                            entry,
+                            piece,
+                            slots,
+                            folder,
+                            folder.rest.memory() + 2L * path.length));
+        }
+    }
+
+    private void hold(Cursor cursor) throws JobFailed {
+        heldBytes += cursor.bytes;
+        if (heldBytes > MAX_HELD_BYTES || cursor.path.length > IndexFile.MAX_PATH_BYTES) {
+            throw new JobFailed(
+                    "A backup has too many large folders in each other, or too long a name, to be indexed");
+        }
+        cursors.add(cursor);
+    }
+}

@@ -1,0 +1,179 @@
+package io.holdfast.agent.find;
+
+import com.google.protobuf.ByteString;
+import io.holdfast.agent.piece.PathText;
+import io.holdfast.agent.proto.v1.FindOrder;
+import io.holdfast.agent.proto.v1.FindSummary;
+import io.holdfast.agent.proto.v1.FoundPath;
+import io.holdfast.agent.proto.v1.FoundVersion;
+import io.holdfast.agent.wire.Tickets;
+import io.holdfast.agent.wire.Wire;
+import io.holdfast.chunk.ChunkId;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.IntSummaryStatistics;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.function.Function;
+
+/** One search: reads the index through, and keeps the best paths, as many as the order asks for. */
+public final class IndexSearch {
+    /** Paths in one answer. */
+    public static final int MAX_PATHS = 500;
+
+    /** Versions of one path in an answer. */
+    public static final int MAX_VERSIONS = 50;
+
+    private static final long MAX_HELD_BYTES = 8 << 20;
+
+    private static final Comparator<Hit> WORST_FIRST =
+            Comparator.comparing(Hit::fit)
+                    .reversed()
+                    .thenComparingLong(Hit::mtimeMicros)
+                    .thenComparing(Hit::path, (a, b) -> IndexFile.compare(b, a));
+
+    private final IndexFile.Reader index;
+    private final int limit;
+    private final BitSet slots = new BitSet();
+    private final BitSet searched = new BitSet();
+
+    /** For each slot, the place of its piece in the order. */
+    private final int[] places = new int[Tickets.MAX_PIECES];
+
+    private final PriorityQueue<Hit> best = new PriorityQueue<>(WORST_FIRST);
+    private long heldBytes;
+
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Hit(byte[] path, NamePattern.Fit fit, long mtimeMicros, byte[] versions) {
+        int bytes() {
+            return path.length + versions.length;
+        }
+    }
+
+    private IndexSearch(IndexFile.Reader index, FindOrder order) {
+        this.index = index;
+        this.limit = Math.clamp(order.getLimit(), 1, MAX_PATHS);
+        List<ChunkId> pieces = Wire.chunkIds(order.getPieces(), Tickets.MAX_PIECES);
+        for (int place = 0; place < pieces.size(); place++) {
+            Integer slot = index.slots().get(pieces.get(place));
+            if (slot != null) {
+                slots.set(slot);
+                searched.set(place);
+                places[slot] = place;
+            }
+        }
+    }
+
+    /** What was found, the best path first. */
+    public record Result(FindSummary summary, List<FoundPath> paths) {}
+
+    /**
+     * Searches the pieces of the order that the index has.
+     *
+     * @param plain the bytes of an index, opened
+     * @throws IOException when they are none
+     */
+    public static Result run(InputStream plain, FindOrder order) throws IOException {
+        IndexSearch search = new IndexSearch(new IndexFile.Reader(plain), order);
+        FindSummary.Builder summary =
+                FindSummary.newBuilder()
+                        .setSearched(ByteString.copyFrom(search.searched.toByteArray()));
+        if (!order.getPattern().isEmpty()) {
+            search.scan(judge(order.getPattern(), order.getExact()), summary);
+        }
+        List<FoundPath> paths = new ArrayList<>();
+        while (!search.best.isEmpty()) {
+            paths.add(search.told(search.best.remove()));
+        }
+        return new Result(summary.build(), paths.reversed());
+    }
+
+    /**
+     * Says how well absolute paths fit; the root's is empty.
+     *
+     * @param exact whether the text is one path, as {@link PathText} spells it, and no {@link NamePattern}
+     */
+    public static Function<byte[], NamePattern.Fit> judge(String text, boolean exact) {
+        if (!exact) {
+            return new NamePattern(text)::fit;
+        }
+        byte[] meant = PathText.readings(text.equals("/") ? "" : text).getFirst();
+        return path -> Arrays.equals(meant, path) ? NamePattern.Fit.EXACTLY : NamePattern.Fit.NOT;
+    }
+
+    private void scan(Function<byte[], NamePattern.Fit> judge, FindSummary.Builder summary)
+            throws IOException {
+        while (index.next()) {
+            byte[] path = index.path();
+            NamePattern.Fit fit = judge.apply(path);
+            if (fit != NamePattern.Fit.NOT && offer(path, fit)) {
+                summary.setPaths(summary.getPaths() + 1);
+            }
+            if (path.length > IndexFile.MAX_FOLDER_BYTES
+                    && wanted(index.versions()).stream().anyMatch(v -> v.node() != null)) {
+                summary.setTooDeep(true);
+            }
+        }
+    }
+
+    /** False when none of the searched pieces has the path. */
+    private boolean offer(byte[] path, NamePattern.Fit fit) throws IOException {
+        List<Version> versions = wanted(index.versions());
+        if (versions.isEmpty()) {
+            return false;
+        }
+        long newest = Long.MIN_VALUE;
+        for (Version version : versions) {
+            newest = Math.max(newest, version.mtimeMicros());
+        }
+        Hit hit = new Hit(path, fit, newest, index.versions());
+        if (best.size() < limit || WORST_FIRST.compare(hit, best.element()) > 0) {
+            best.add(hit);
+            heldBytes += hit.bytes();
+            while (best.size() > limit || heldBytes > MAX_HELD_BYTES) {
+                heldBytes -= best.remove().bytes();
+            }
+        }
+        return true;
+    }
+
+    private List<Version> wanted(byte[] bytes) throws IOException {
+        List<Version> versions = Version.parse(bytes);
+        versions.removeIf(version -> !version.slots().intersects(slots));
+        return versions;
+    }
+
+    private FoundPath told(Hit hit) throws IOException {
+        List<Version> versions = wanted(hit.versions);
+        return FoundPath.newBuilder()
+                .setPath(ByteString.copyFrom(hit.path))
+                .setAllVersions(versions.size())
+                .addAllVersions(
+                        versions.stream()
+                                .map(this::told)
+                                .sorted(Comparator.comparingInt(FoundVersion::getNewest))
+                                .limit(MAX_VERSIONS)
+                                .toList())
+                .build();
+    }
+
+    private FoundVersion told(Version version) {
+        IntSummaryStatistics in =
+                version.slots().stream()
+                        .filter(slots::get)
+                        .map(slot -> places[slot])
+                        .summaryStatistics();
+        return FoundVersion.newBuilder()
+                .setFolder(version.node() != null)
+                .setSize(version.size())
+                .setMtimeMicros(version.mtimeMicros())
+                .setNewest(in.getMin())
+                .setOldest(in.getMax())
+                .setPieces((int) in.getCount())
+                .build();
+    }
+}

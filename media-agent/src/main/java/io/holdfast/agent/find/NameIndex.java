@@ -1,0 +1,339 @@
+package io.holdfast.agent.find;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.proto.v1.FindOrder;
+import io.holdfast.agent.proto.v1.FindStore;
+import io.holdfast.agent.proto.v1.FindSummary;
+import io.holdfast.agent.wire.Tickets;
+import io.holdfast.agent.wire.Wire;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.SealedStream;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.standard.FormatException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The names in all backups of one client, in one sealed file. Each order says which pieces there are. One thread then brings
+ * the file up to date, and ends; searches meanwhile read the file as it was. A file that is damaged, or was sealed before a
+ * rotation of the key, is made anew. Thread-safe.
+ */
+public final class NameIndex implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(NameIndex.class);
+
+    /** New pieces in one pass over the file. */
+    private static final int BATCH = 16;
+
+    /** A thief's piece of a few nodes can stand for paths without end, and its stand-in would index them. */
+    private static final long MAX_PATHS = 100_000_000;
+
+    private static final int MAX_WAIT_MILLIS = 60_000;
+    private static final Duration RETRY_AFTER = Duration.ofMinutes(1);
+    private static final Duration STOP = Duration.ofSeconds(2);
+
+    private final Path file;
+    private final ClientKeys keys;
+    private final InstantSource clock;
+    private final Semaphore searches = new Semaphore(2, true);
+    private final Map<ChunkId, Failure> failures = new ConcurrentHashMap<>();
+    private @Nullable Wish wish;
+    private @Nullable Thread indexer;
+    private volatile boolean closed;
+
+    /** Opens a session with a storage that an order names. */
+    public interface Storages {
+        /** The caller closes it. */
+        JobStorage open(FindStore store) throws IOException;
+    }
+
+    /** Why a piece is not in the index, and when that was found. */
+    private record Failure(String why, Instant at) {}
+
+    /**
+     * What the newest order wants the index to be.
+     *
+     * @param pieces where each can be read, the most wanted first
+     */
+    private record Wish(Map<ChunkId, FindStore> pieces, Storages storages) {
+        static Wish of(FindOrder order, Storages storages) {
+            Map<ChunkId, FindStore> pieces = new LinkedHashMap<>();
+            for (FindStore store : order.getStoresList()) {
+                Wire.chunkIds(Tickets.read(store.getTicket()).getPieces(), Tickets.MAX_PIECES)
+                        .forEach(piece -> pieces.put(piece, store));
+            }
+            if (pieces.size() > Tickets.MAX_PIECES) {
+                throw new FormatException(
+                        "order to find",
+                        pieces.size() + " pieces",
+                        0,
+                        "at most " + Tickets.MAX_PIECES);
+            }
+            return new Wish(pieces, storages);
+        }
+    }
+
+    /** An index in {@code file}, whose folder must exist. Nothing is read or written before the first order. */
+    public NameIndex(Path file, ClientKeys keys, InstantSource clock) {
+        this.file = file;
+        this.keys = keys;
+        this.clock = clock;
+    }
+
+    /** Starts to index what is missing, waits for that as long as the order allows, and searches what is there by then. */
+    public IndexSearch.Result find(FindOrder order, Storages storages)
+            throws IOException, InterruptedException {
+        try {
+            return answer(order, storages);
+        } catch (StoreException.Corrupt | InvalidProtocolBufferException e) {
+            discard(e);
+            return answer(order, storages);
+        }
+    }
+
+    private IndexSearch.Result answer(FindOrder order, Storages storages)
+            throws IOException, InterruptedException {
+        Thread working = want(Wish.of(order, storages));
+        boolean done =
+                working.join(
+                        Duration.ofMillis(Math.clamp(order.getWaitMillis(), 1, MAX_WAIT_MILLIS)));
+        if (!searches.tryAcquire(10, TimeUnit.SECONDS)) {
+            throw new JobFailed("This agent is busy with other searches; try again");
+        }
+        try {
+            IndexSearch.Result found = read(plain -> IndexSearch.run(plain, order));
+            FindSummary.Builder summary = found.summary().toBuilder().setIndexing(!done);
+            Wire.chunkIds(order.getPieces(), Tickets.MAX_PIECES).stream()
+                    .map(failures::get)
+                    .filter(Objects::nonNull)
+                    .findFirst()
+                    .ifPresent(failure -> summary.setProblem(failure.why));
+            return new IndexSearch.Result(summary.build(), found.paths());
+        } finally {
+            searches.release();
+        }
+    }
+
+    private synchronized Thread want(Wish next) {
+        wish = next;
+        if (indexer == null) {
+            // Only here: pieces that take long to fail must not keep one thread going for ever.
+            Instant old = clock.instant().minus(RETRY_AFTER);
+            if (failures.values().stream().allMatch(failure -> failure.at.isBefore(old))) {
+                failures.clear();
+            }
+            indexer = Thread.ofPlatform().name("name-index").daemon().start(this::work);
+        }
+        return indexer;
+    }
+
+    /** The newest wish; null when that one is fulfilled, and then the thread must end. */
+    private synchronized @Nullable Wish next(@Nullable Wish fulfilled) {
+        if (closed || Objects.equals(wish, fulfilled)) {
+            wish = null;
+            indexer = null;
+        }
+        return wish;
+    }
+
+    private void work() {
+        Wish now = next(null);
+        while (now != null) {
+            boolean more = false;
+            try {
+                more = step(now);
+            } catch (IOException | RuntimeException e) {
+                fail(now.pieces.keySet(), e);
+            }
+            now = next(more ? null : now);
+        }
+    }
+
+    /** Adds some pieces of one storage, and drops those that are gone. False when there was nothing to add. */
+    private boolean step(Wish now) throws IOException {
+        Set<ChunkId> indexed = indexed(false);
+        List<ChunkId> missing =
+                now.pieces.keySet().stream()
+                        .filter(piece -> !indexed.contains(piece) && !failures.containsKey(piece))
+                        .toList();
+        if (missing.isEmpty()) {
+            if (!now.pieces.keySet().containsAll(indexed)) {
+                rewrite(now, Map.of());
+            }
+            return false;
+        }
+        FindStore store = Objects.requireNonNull(now.pieces.get(missing.getFirst()));
+        List<ChunkId> there =
+                missing.stream().filter(piece -> store.equals(now.pieces.get(piece))).toList();
+        try (JobStorage session = now.storages.open(store)) {
+            // The first one alone: somebody may be waiting for it.
+            addOrSplit(now, there.stream().limit(indexed.isEmpty() ? 1 : BATCH).toList(), session);
+        } catch (IOException e) {
+            fail(there, e);
+        }
+        return true;
+    }
+
+    /** A piece that cannot be read keeps no other out. @throws IOException when the storage or the disk fails all of them */
+    private void addOrSplit(Wish now, List<ChunkId> pieces, JobStorage session) throws IOException {
+        try {
+            add(now, pieces, session);
+        } catch (IOException e) {
+            if (!(e instanceof JobFailed) && PieceReader.damage(e) == null) {
+                throw e;
+            }
+            if (pieces.size() > 1) {
+                addOrSplit(now, pieces.subList(0, pieces.size() / 2), session);
+                addOrSplit(now, pieces.subList(pieces.size() / 2, pieces.size()), session);
+            } else if (indexed(false).equals(indexed(true))) { // else the damage was the index' own
+                fail(pieces, e);
+            }
+        }
+    }
+
+    private void add(Wish now, List<ChunkId> pieces, JobStorage session) throws IOException {
+        Map<ChunkId, PieceReader> readers = new LinkedHashMap<>();
+        try {
+            for (ChunkId piece : pieces) {
+                readers.put(
+                        piece,
+                        PieceReader.open(
+                                session, header -> header.open(keys), piece, this::requireOpen));
+            }
+            rewrite(now, readers);
+        } finally {
+            readers.values().forEach(PieceReader::close);
+        }
+    }
+
+    /** Without fsync: what a loss of power leaves of the file does not open, and is made anew. */
+    private void rewrite(Wish now, Map<ChunkId, PieceReader> added) throws IOException {
+        Path next = file.resolveSibling(file.getFileName() + ".tmp");
+        try {
+            try (OutputStream sealed = Files.newOutputStream(next);
+                    OutputStream plain = SealedStream.seal(sealed, keys, new SecureRandom())) {
+                var _ =
+                        read(old -> {
+                            IndexMerge.run(
+                                    new IndexFile.Reader(old),
+                                    now.pieces.keySet(),
+                                    added,
+                                    plain,
+                                    paths -> requireRoom(next, paths));
+                            return next;
+                        });
+            }
+            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(next);
+        }
+    }
+
+    private void requireRoom(Path growing, long paths) throws IOException {
+        requireOpen();
+        if (paths > MAX_PATHS) {
+            throw new JobFailed(
+                    "The backups have more than " + MAX_PATHS + " paths, too many to be indexed");
+        }
+        if (Files.size(growing) > growing.toFile().getUsableSpace() / 4) {
+            throw new JobFailed(
+                    "The index would take more than a fifth of the free space at "
+                            + file
+                            + "; make room there");
+        }
+    }
+
+    private void requireOpen() {
+        if (closed) {
+            throw new CancellationException("The agent is stopping");
+        }
+    }
+
+    /** The pieces in the file; none when it is found damaged, in its head or, if asked, anywhere. */
+    private Set<ChunkId> indexed(boolean verifyAll) throws IOException {
+        try {
+            return read(plain -> {
+                Set<ChunkId> pieces = new IndexFile.Reader(plain).slots().keySet();
+                if (verifyAll) {
+                    plain.transferTo(OutputStream.nullOutputStream());
+                }
+                return pieces;
+            });
+        } catch (StoreException.Corrupt | InvalidProtocolBufferException e) {
+            discard(e);
+            return Set.of();
+        }
+    }
+
+    private interface Reading<T> {
+        T from(InputStream plain) throws IOException;
+    }
+
+    private <T> T read(Reading<T> reading) throws IOException {
+        InputStream sealed;
+        try {
+            sealed = Files.newInputStream(file);
+        } catch (NoSuchFileException e) {
+            return reading.from(InputStream.nullInputStream());
+        }
+        try (sealed) {
+            return reading.from(SealedStream.open(sealed, keys));
+        }
+    }
+
+    private void discard(IOException why) throws IOException {
+        LOG.info("the index of names {} is made anew: {}", file, why.getMessage());
+        Files.deleteIfExists(file);
+        failures.clear();
+    }
+
+    private void fail(Collection<ChunkId> pieces, Exception e) {
+        LOG.warn("{} backups are not indexed: {}", pieces.size(), e.toString());
+        Failure failure =
+                new Failure(
+                        Objects.requireNonNullElse(e.getMessage(), e.toString()), clock.instant());
+        pieces.forEach(piece -> failures.put(piece, failure));
+    }
+
+    /** Stops indexing, and waits a moment for that. Passes that were finished are kept. */
+    @Override
+    public void close() {
+        Thread working;
+        synchronized (this) {
+            closed = true;
+            working = indexer;
+        }
+        try {
+            if (working != null && !working.join(STOP)) {
+                LOG.warn("indexing did not stop in time");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,102 @@
+package io.holdfast.agent.find;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import io.holdfast.agent.wire.Tickets;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.Reference;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a path was in some pieces. Files are the same version when time, size and rights are; folders, when all that is in them
+ * is the same, too.
+ *
+ * @param node of a folder; null for others
+ * @param slots the pieces that have it, by their slots in the {@link IndexFile}; changed while pieces are merged in
+ */
+record Version(
+        ManifestEntry.Type type,
+        int mode,
+        long size,
+        long mtimeMicros,
+        @Nullable ChunkId node,
+        BitSet slots) {
+    /** A type is written as its place here. */
+    private static final List<ManifestEntry.Type> TYPES =
+            List.of(
+                    ManifestEntry.Type.FILE,
+                    ManifestEntry.Type.DIRECTORY,
+                    ManifestEntry.Type.SYMLINK,
+                    ManifestEntry.Type.FIFO,
+                    ManifestEntry.Type.SOCKET,
+                    ManifestEntry.Type.CHARACTER_DEVICE,
+                    ManifestEntry.Type.BLOCK_DEVICE);
+
+    /** In no piece yet. */
+    static Version of(ManifestEntry entry) {
+        return new Version(
+                entry.type(),
+                entry.attributes().mode(),
+                entry.size(),
+                entry.attributes().modified().micros(),
+                entry.subtree().map(Reference::id).orElse(null),
+                new BitSet());
+    }
+
+    boolean isSame(Version other) {
+        return mtimeMicros == other.mtimeMicros
+                && size == other.size
+                && mode == other.mode
+                && type == other.type
+                && Objects.equals(node, other.node);
+    }
+
+    void write(CodedOutputStream out) throws IOException {
+        out.writeUInt32NoTag(TYPES.indexOf(type));
+        out.writeUInt32NoTag(mode);
+        out.writeUInt64NoTag(size);
+        out.writeSInt64NoTag(mtimeMicros);
+        if (node != null) {
+            out.writeRawBytes(node.bytes());
+        }
+        int from = slots.nextSetBit(0);
+        while (from >= 0) {
+            int end = slots.nextClearBit(from);
+            out.writeUInt32NoTag(end);
+            out.writeUInt32NoTag(from);
+            from = slots.nextSetBit(end);
+        }
+        out.writeUInt32NoTag(0);
+    }
+
+    /** Reads all versions of one path. */
+    static List<Version> parse(byte[] bytes) throws IOException {
+        CodedInputStream in = CodedInputStream.newInstance(bytes);
+        List<Version> versions = new ArrayList<>(2);
+        while (!in.isAtEnd()) {
+            ManifestEntry.Type type = TYPES.get(IndexFile.number(in, TYPES.size() - 1));
+            Version version =
+                    new Version(
+                            type,
+                            in.readUInt32(),
+                            in.readUInt64(),
+                            in.readSInt64(),
+                            type == ManifestEntry.Type.DIRECTORY
+                                    ? ChunkId.of(in.readRawBytes(ChunkId.BYTES))
+                                    : null,
+                            new BitSet());
+            int end;
+            while ((end = IndexFile.number(in, Tickets.MAX_PIECES)) > 0) {
+                version.slots.set(IndexFile.number(in, end), end);
+            }
+            versions.add(version);
+        }
+        return versions;
+    }
+}
