@@ -3,6 +3,7 @@ package io.holdfast.node.access;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.ReconcileView;
@@ -32,6 +33,7 @@ final class Rules {
         history();
         cluster();
         clients();
+        files();
         whole(Permission.AUDIT, "audit", "auditPart", "verifyAudit");
         people();
     }
@@ -189,6 +191,17 @@ final class Rules {
         JobView job = any.api().job(id);
         Reach reach = any.to(job.kind().equals("backup") ? BACK_UP : RESTORE);
         return Shown.job(reach, reach.when(reach.has(job.client()), "job " + id).cancelJob(id));
+    }
+
+    /** The question is narrowed, not the answer: each agent that is asked learns the pattern. */
+    private void files() {
+        scoped(
+                RESTORE,
+                "find",
+                FindApi.Search.class,
+                (r, s) ->
+                        (s.client() == null ? r.api() : r.forClient(s.client()))
+                                .find(s.within(r.rights().toString())));
     }
 
     // ---------------------------------------------------------------- kinds of lines

@@ -76,6 +76,7 @@ public final class HoldfastCommand implements Runnable {
                     JobCommand.class,
                     HistoryCommand.class,
                     PiecesCommand.class,
+                    FindCommand.class,
                     LsCommand.class,
                     VersionsCommand.class,
                     RestoreCommand.class,

@@ -6,7 +6,6 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import java.time.Instant;
-import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
@@ -126,12 +125,7 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
                     "'" + path + "' is not a path of client " + name + ".",
                     "Name it from the root: " + name + ":/" + path + ".");
         }
-        long until =
-                at == null
-                        ? Long.MAX_VALUE
-                        : ChronoUnit.MICROS.between(
-                                Instant.EPOCH,
-                                PointInTime.parse(at, Instant.now(), ZoneId.systemDefault()));
+        long until = at == null ? Long.MAX_VALUE : PointInTime.micros(at);
         List<PieceChoice> found =
                 having(cluster, client, path).stream()
                         .filter(c -> c.piece().backupTime().micros() <= until)

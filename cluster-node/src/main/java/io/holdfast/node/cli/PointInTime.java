@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -17,6 +18,12 @@ final class PointInTime {
     private static final Pattern AGO = Pattern.compile("([0-9]{1,5})(m|h|d)");
 
     private PointInTime() {}
+
+    /** In epoch microseconds, by this machine's clock and zone. @throws Problem when it is none */
+    static long micros(String text) {
+        return ChronoUnit.MICROS.between(
+                Instant.EPOCH, parse(text, Instant.now(), ZoneId.systemDefault()));
+    }
 
     /** @throws Problem when it is none */
     static Instant parse(String text, Instant now, ZoneId zone) {

@@ -94,6 +94,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     private Runnable garbage = () -> {};
     private Runnable successors = () -> {};
     private Supplier<Runnable> history = () -> () -> {};
+    private Runnable indexing = () -> {};
     private Runnable removal = () -> {};
     private @Nullable Epoch allowed;
     private @Nullable ProtectionWatch protection;
@@ -166,6 +167,11 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     /** What writes the history, a new one each time this node begins to lead; set before anything begins. */
     void chronicles(Supplier<Runnable> rounds) {
         history = rounds;
+    }
+
+    /** What has agents index their new backups; set before anything begins. */
+    void indexes(Runnable round) {
+        indexing = round;
     }
 
     /** What takes a site that leaves out of the cluster; set before anything begins. */
@@ -308,6 +314,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
         loop("storages", SLOW, this::tellStoragesApart);
         loop("drain", Duration.ofSeconds(1), this::takeBackDrain);
         loop("scheduler", Duration.ofSeconds(1), Duration.ofSeconds(5), scheduler::round);
+        loop("indexing", CALM, indexing);
         loop("garbage", Duration.ofSeconds(1), () -> garbage.run());
         loop("successors", SLOW, this::takeUp);
         loop("history", Duration.ofSeconds(2), history.get());

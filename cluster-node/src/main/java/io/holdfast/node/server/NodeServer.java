@@ -49,6 +49,8 @@ import io.holdfast.node.rest.TlsIdentity;
 import io.holdfast.node.service.AlertService;
 import io.holdfast.node.service.Attention;
 import io.holdfast.node.service.Certificates;
+import io.holdfast.node.service.FindService;
+import io.holdfast.node.service.IndexCare;
 import io.holdfast.node.service.Invitations;
 import io.holdfast.node.service.JobSearch;
 import io.holdfast.node.service.LeaderView;
@@ -536,6 +538,8 @@ final class NodeServer implements AutoCloseable {
         scheduler.rehearsesWith(api::rehearse);
         services.chronicles(
                 () -> new Chronicle(log::state, peers::catalog, status::stores, clock)::round);
+        FindService finder = new FindService(api.serving(), log, peers);
+        services.indexes(new IndexCare(log::state, finder::index, clock));
         Consumer<Mbr> ifListed =
                 next -> next.node(config.node()).ifPresent(_ -> mbrFile.update(next));
         events.to(new StateFollower(log::lineage, controller::post, ifListed));
@@ -573,6 +577,7 @@ final class NodeServer implements AutoCloseable {
         certificates.start(controller.tempo());
         own(clerk).start(controller.tempo());
         List<Object> parts = new ArrayList<>(List.of(api));
+        parts.add(finder);
         PeopleService people = new PeopleService(api.serving(), log, tls, config.identity(), clock);
         parts.add(people);
         parts.add(clerk.api());

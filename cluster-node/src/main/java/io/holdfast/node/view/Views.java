@@ -245,6 +245,16 @@ public final class Views {
                 record.optional());
     }
 
+    /** Whether a piece that a catalog still lists has expired, or was lost with its storage. */
+    public static boolean isGone(ClusterState state, CatalogRecord row) {
+        JobRecord job =
+                Optional.ofNullable(row.optional().get("job"))
+                        .flatMap(RecordView::uuid)
+                        .flatMap(state::job)
+                        .orElse(null);
+        return Set.of("EXPIRED", "LOST").contains(state(state, row.piece(), job));
+    }
+
     /** What {@link PieceView#state} says. */
     private static String state(ClusterState state, UUID piece, @Nullable JobRecord job) {
         if (state.expiry(piece).filter(Expiry::isEverywhere).isPresent()) {

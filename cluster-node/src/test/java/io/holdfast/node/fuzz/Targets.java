@@ -6,9 +6,12 @@ import com.google.protobuf.Message;
 import io.holdfast.agent.AgentConfig;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.files.FileCache;
+import io.holdfast.agent.find.IndexSearch;
+import io.holdfast.agent.find.NamePattern;
 import io.holdfast.agent.join.Knock;
 import io.holdfast.agent.join.Token;
 import io.holdfast.agent.pki.Keys;
+import io.holdfast.agent.proto.v1.FindOrder;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
@@ -21,6 +24,7 @@ import io.holdfast.chunk.ManifestReader;
 import io.holdfast.chunk.Opener;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.SealedStream;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.chunk.folder.FolderChunkStore;
@@ -32,6 +36,7 @@ import io.holdfast.node.config.RoleFile;
 import io.holdfast.node.init.AlertSecret;
 import io.holdfast.node.init.Keepsakes;
 import io.holdfast.node.init.MbrKeys;
+import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.recordfile.RecordFile;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.stores.RecordCopy;
@@ -60,7 +65,9 @@ import io.holdfast.standard.Retention;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.Site;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -112,6 +119,7 @@ final class Targets {
         Targets all = new Targets(temp);
         all.texts();
         all.frames();
+        all.names();
         all.record();
         all.files();
         all.store();
@@ -132,6 +140,54 @@ final class Targets {
         if (!holds) {
             throw new AssertionError(what);
         }
+    }
+
+    private void names() throws IOException {
+        text(
+                "name-pattern",
+                text -> new NamePattern(text).fit(text.getBytes(StandardCharsets.ISO_8859_1)),
+                "*.xls?",
+                "hr/Müller\\x0a");
+        // One piece, which has the file /a.
+        byte[] index =
+                HexFormat.of()
+                        .parseHex(
+                                "010100" + "00".repeat(32) + "00022f61" + "07" + "00000502010000");
+        FindOrder order =
+                FindOrder.newBuilder()
+                        .setPattern("*")
+                        .setPieces(ByteString.copyFrom(new byte[32]))
+                        .build();
+        require(
+                IndexSearch.run(new ByteArrayInputStream(index), order).paths().size() == 1,
+                "the sample is no index");
+        targets.add(
+                new Target(
+                        "name-index",
+                        List.of(index),
+                        Optional.empty(),
+                        bytes -> IndexSearch.run(new ByteArrayInputStream(bytes), order),
+                        IO));
+        ClientKeys keys = TestCluster.keys(ID);
+        ByteArrayOutputStream sealed = new ByteArrayOutputStream();
+        try (OutputStream plain = SealedStream.seal(sealed, keys, new SecureRandom())) {
+            plain.write(index);
+        }
+        targets.add(
+                new Target(
+                        "sealed-stream",
+                        List.of(sealed.toByteArray()),
+                        Optional.empty(),
+                        bytes ->
+                                require(
+                                        Arrays.equals(
+                                                SealedStream.open(
+                                                                new ByteArrayInputStream(bytes),
+                                                                keys)
+                                                        .readAllBytes(),
+                                                index),
+                                        "changed, and taken"),
+                        IO));
     }
 
     private void texts() throws IOException {

@@ -1,0 +1,112 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.FindApi;
+import io.holdfast.node.api.FoundView;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Finds files by name in the backups. */
+@Command(
+        name = "find",
+        description = {
+            "Find files by name in all backups of all clients.",
+            "Each client's agent searches, and so learns the pattern. Exit code 0: found. 1: there is none. 6: not everything was searched."
+        },
+        footer = {
+            "",
+            "Example: holdfast find payroll",
+            "         holdfast find '*.xlsx' --client hr --at yesterday"
+        })
+final class FindCommand extends ApiCommand {
+    private static final Duration PAUSE = Duration.ofSeconds(2);
+
+    @Parameters(
+            index = "0",
+            paramLabel = "PATTERN",
+            description =
+                    "A part of a name, in upper or lower case. With * or ?: a whole name. With a slash: of a path.")
+    private String pattern = "";
+
+    @Option(
+            names = "--client",
+            paramLabel = "CLIENT",
+            description = "Ask only this one. Default: all that you may restore.")
+    private @Nullable String client;
+
+    @Option(
+            names = "--at",
+            paramLabel = "TIME",
+            description = "Only what was there then; see: holdfast restore --help.")
+    private @Nullable String at;
+
+    @Option(
+            names = "--limit",
+            paramLabel = "N",
+            defaultValue = "50",
+            description = "Show so many, up to 500. Default: ${DEFAULT-VALUE}.")
+    private int limit;
+
+    @Option(
+            names = "--patience",
+            paramLabel = "SECONDS",
+            defaultValue = "30",
+            description =
+                    "Wait so long for agents that are still indexing. Default: ${DEFAULT-VALUE}.")
+    private int patience;
+
+    @Override
+    int run(ClusterClient cluster, Output output) throws InterruptedException {
+        FindApi.Search search =
+                new FindApi.Search(
+                        pattern, false, client, at == null ? null : PointInTime.micros(at), limit);
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(patience);
+        FoundView found = cluster.read(api -> api.find(search));
+        try (Output.Progress progress = output.progress()) {
+            while (!found.gapsOf(FoundView.Cause.INDEXING).isEmpty() && System.nanoTime() < end) {
+                progress.show(line(found.gapsOf(FoundView.Cause.INDEXING).getFirst()));
+                Thread.sleep(PAUSE);
+                found = cluster.read(api -> api.find(search));
+            }
+        }
+        output.result(found, text(found));
+        if (!found.gaps().isEmpty()) {
+            return ExitCode.INCOMPLETE;
+        }
+        return found.hits().isEmpty() ? ExitCode.FAILED : ExitCode.DONE;
+    }
+
+    private static String text(FoundView found) {
+        Text.Table table =
+                new Text.Table("MODIFIED", ">SIZE", ">VERSIONS", "LAST BACKUP WITH IT", "PATH");
+        for (FoundView.Hit hit : found.hits()) {
+            FoundView.Version newest = hit.versions().getFirst();
+            table.row(
+                    Text.time(newest.modified()),
+                    newest.folder() ? "folder" : Text.count(newest.size()),
+                    Text.count(hit.allVersions()),
+                    Text.time(newest.last()) + (hit.goneSince() == null ? "" : ", then gone"),
+                    hit.client() + ":" + hit.path());
+        }
+        StringBuilder text =
+                new StringBuilder(table.isEmpty() ? "Nothing" : table + Text.count(found.paths()));
+        text.append(" found in ")
+                .append(found.searched())
+                .append(
+                        found.paths() > found.hits().size()
+                                ? "; " + found.hits().size() + " are shown, see --limit.\n"
+                                : ".\n");
+        if (!found.gaps().isEmpty()) {
+            text.append("Not everything was searched:\n");
+            found.gaps().forEach(gap -> text.append("  ").append(line(gap)).append('\n'));
+        }
+        return text.toString();
+    }
+
+    private static String line(FoundView.Gap gap) {
+        return gap.client() + ": " + gap.message() + ".";
+    }
+}

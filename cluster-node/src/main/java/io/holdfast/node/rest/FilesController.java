@@ -1,0 +1,39 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.node.api.FindApi;
+import io.holdfast.node.api.FoundView;
+import io.holdfast.node.api.NodeApi;
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.annotation.Controller;
+import io.micronaut.http.annotation.Get;
+import io.micronaut.http.annotation.QueryValue;
+import io.micronaut.scheduling.TaskExecutors;
+import io.micronaut.scheduling.annotation.ExecuteOn;
+import org.jspecify.annotations.Nullable;
+
+/** Files in the backups. */
+@Controller("/api/v1/files")
+@ExecuteOn(TaskExecutors.BLOCKING)
+class FilesController {
+    private final NodeApi api;
+
+    FilesController(NodeApi api) {
+        this.api = api;
+    }
+
+    /** Paths that fit a pattern, with their versions, as the clients' agents find them. */
+    @NodesToo("shows an operator what the leader knows")
+    @Get
+    FoundView find(
+            HttpRequest<?> request,
+            @QueryValue(defaultValue = "") String pattern,
+            @QueryValue(defaultValue = "false") boolean exact,
+            @QueryValue @Nullable String client,
+            @QueryValue @Nullable Long at,
+            @QueryValue(defaultValue = "50") int limit,
+            @QueryValue @Nullable String scope) {
+        return Calls.as(
+                request,
+                () -> api.find(new FindApi.Search(pattern, exact, client, at, limit, scope)));
+    }
+}

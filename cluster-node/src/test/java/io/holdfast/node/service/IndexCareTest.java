@@ -1,0 +1,53 @@
+package io.holdfast.node.service;
+
+import io.holdfast.node.record.TestCluster;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+
+class IndexCareTest {
+    private TestCluster cluster = TestCluster.create();
+    private final List<UUID> told = new ArrayList<>();
+    private final IndexCare care =
+            new IndexCare(
+                    () -> cluster.state(),
+                    client -> told.add(client.id()),
+                    () -> Instant.EPOCH.plus(cluster.now(), ChronoUnit.MICROS));
+
+    private void later() {
+        cluster.pass(IndexCare.QUIET);
+        care.run();
+    }
+
+    @Test
+    void anAgentIsToldOnceAndNotWhileItHasAJob() {
+        cluster.complete(cluster.backup(TestCluster.CRIT, 1));
+        care.run();
+        JobRecord running = cluster.backup(TestCluster.CRIT, 2);
+        later();
+        assertThat(told).isEmpty();
+
+        cluster.complete(running);
+        later();
+        later();
+
+        assertThat(told).containsExactly(TestCluster.CRIT);
+    }
+
+    @Test
+    void aFailoverSetsNoStandInToWork() {
+        cluster.complete(cluster.backup(TestCluster.CRIT, 1));
+        cluster = cluster.failover(new Epoch(2, Site.DR));
+
+        later();
+
+        assertThat(told).isEmpty();
+    }
+}

@@ -1,0 +1,47 @@
+package io.holdfast.node.api;
+
+import org.jspecify.annotations.Nullable;
+
+/** Finding files in backups: a part of {@link NodeApi}. */
+public interface FindApi {
+    /**
+     * Asks the agents of the clients that the caller may restore; servers know no names. Each of them learns the pattern. An
+     * agent that does not answer is part of the answer, not an exception.
+     */
+    @Route(value = "GET /files?pattern&exact&client&at&limit&scope", patience = Route.Patience.LONG)
+    FoundView find(Search search);
+
+    /**
+     * What to look for.
+     *
+     * @param pattern a part of a name; with {@code *} or {@code ?} a whole name; with a slash, of a path
+     * @param exact whether the pattern is one absolute path instead, as answers spell it
+     * @param client name or id; absent: all
+     * @param at only in the last backup until then, epoch microseconds; absent: in all
+     * @param limit paths in the answer, 1 to 500
+     * @param scope roles with their scopes: only clients that these may restore are asked; absent: all. The gate sets it for a
+     *     caller who has a scope, so that it holds at the leader, too
+     */
+    record Search(
+            String pattern,
+            boolean exact,
+            @Nullable String client,
+            @Nullable Long at,
+            int limit,
+            @Nullable String scope) {
+        /** Wherever the caller may look. */
+        public Search(
+                String pattern,
+                boolean exact,
+                @Nullable String client,
+                @Nullable Long at,
+                int limit) {
+            this(pattern, exact, client, at, limit, null);
+        }
+
+        /** The same within a scope. */
+        public Search within(String roles) {
+            return new Search(pattern, exact, client, at, limit, roles);
+        }
+    }
+}

@@ -1,0 +1,90 @@
+package io.holdfast.node.api;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a search has found, and where it could not look.
+ *
+ * @param hits those called just as the pattern first, then the last modified
+ * @param paths how many fit, also beyond the limit
+ * @param clients in how many clients it has looked
+ * @param pieces in how many backups of them
+ * @param gaps empty when every backup that was meant has been searched
+ */
+public record FoundView(List<Hit> hits, long paths, int clients, int pieces, List<Gap> gaps) {
+    /** Copies the lists. */
+    public FoundView {
+        hits = List.copyOf(hits);
+        gaps = List.copyOf(gaps);
+    }
+
+    /**
+     * One path of one client.
+     *
+     * @param path absolute; bytes that are no printable UTF-8 are spelled {@code \x0a}
+     * @param versions at least one; that of the newest backup first
+     * @param allVersions how many there are, also beyond those listed
+     * @param goneSince the first backup after its last version, which lacks it; absent: the newest one has it
+     */
+    public record Hit(
+            String client,
+            String path,
+            List<Version> versions,
+            int allVersions,
+            @Nullable Moment goneSince) {
+        /** Copies the list. */
+        public Hit {
+            versions = List.copyOf(versions);
+        }
+    }
+
+    /**
+     * What a path was in some backups.
+     *
+     * @param size bytes of a file
+     * @param piece the newest backup that has it
+     * @param first when the oldest of them was made
+     * @param last when the newest was
+     * @param backups how many have it
+     */
+    public record Version(
+            boolean folder,
+            long size,
+            Moment modified,
+            UUID piece,
+            Moment first,
+            Moment last,
+            int backups) {}
+
+    /** A client of which not everything was searched, and a sentence that says why. */
+    public record Gap(String client, Cause cause, String message) {}
+
+    /** Why not everything was searched. */
+    public enum Cause {
+        /** Its agent is still indexing: asking again will find more. */
+        INDEXING,
+        /** Its agent does not answer, or it has none at the active site. */
+        SILENT,
+        /** Some of it cannot be read, or is beyond a limit. */
+        LEFT_OUT
+    }
+
+    /** Where it has looked, for people: {@code 12 backups of 1 client}. */
+    public String searched() {
+        return String.format(
+                Locale.ROOT,
+                "%,d backup%s of %,d client%s",
+                pieces,
+                pieces == 1 ? "" : "s",
+                clients,
+                clients == 1 ? "" : "s");
+    }
+
+    /** The gaps of one cause. */
+    public List<Gap> gapsOf(Cause cause) {
+        return gaps.stream().filter(gap -> gap.cause() == cause).toList();
+    }
+}
