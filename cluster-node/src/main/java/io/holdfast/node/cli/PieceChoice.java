@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver) {
     /** What a command's help says of it. */
     static final String HELP =
-            "An id as pieces shows it, its beginning, or CLIENT:/PATH for the newest backup of"
+            "An id as pieces shows it, its beginning, ID:/PATH, or CLIENT:/PATH for the newest backup of"
                     + " that.";
 
     private static final int MOST_COUNTED = 5_000;
@@ -58,6 +58,9 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
                     colon < 0 ? "" : text.substring(colon + 1),
                     at);
         }
+        if (colon >= 0 && uuid(name).isPresent()) {
+            return find(cluster, name, at).at(text.substring(colon + 1));
+        }
         if (colon >= 0) {
             throw new Problem(
                     ExitCode.FAILED,
@@ -75,6 +78,18 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
                         ? cluster.read(api -> api.piece(id.get()))
                         : beginningWith(cluster, text),
                 "");
+    }
+
+    /** A path of this piece, named as it was on the client. */
+    private PieceChoice at(String meant) {
+        return new PieceChoice(
+                piece,
+                below(piece.dataPiece(), meant)
+                        .orElseThrow(() ->
+                                new Problem(
+                                        ExitCode.USAGE,
+                                        meant + " is not in piece " + piece.piece() + ".",
+                                        "Name a path in " + piece.dataPiece() + ".")));
     }
 
     private static Optional<UUID> uuid(String text) {

@@ -1,0 +1,111 @@
+package io.holdfast.node.init;
+
+import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.agent.wire.Grants;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.WrongKey;
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.SealedPiece;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import java.io.IOException;
+import java.security.PublicKey;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * All that it takes, besides the passphrase, to let one client's agents read a data piece of another.
+ *
+ * @param readers keys of these agents
+ */
+public record Granting(
+        PieceView piece,
+        SealedPiece sealed,
+        List<PublicKey> readers,
+        List<DomainKeyResource> domains) {
+    /**
+     * Asks a node for it.
+     *
+     * @param reader name or id of the client whose agents will read the piece
+     * @return empty when the piece is the reader's own; and for an unknown reader, which the node will refuse
+     */
+    public static Optional<Granting> prepare(NodeApi api, UUID piece, String reader) {
+        PieceView view = api.piece(piece);
+        return resources(api, Resource.Type.CLIENT)
+                .filter(client ->
+                        client.name().equals(reader) || client.id().toString().equals(reader))
+                .findFirst()
+                .filter(client -> !client.id().equals(view.client()))
+                .map(client ->
+                        new Granting(
+                                view,
+                                api.sealedPiece(piece),
+                                Arrays.stream(Site.values())
+                                        .flatMap(site -> RecordedKey.of(client, site).stream())
+                                        .map(RecordedKey::key)
+                                        .toList(),
+                                resources(api, Resource.Type.DOMAIN_KEY)
+                                        .map(DomainKeyResource::of)
+                                        .toList()));
+    }
+
+    private static Stream<Resource> resources(NodeApi api, Resource.Type type) {
+        return api.resources(type.word()).stream().map(ResourceView::toResource);
+    }
+
+    /**
+     * Opens the piece's key and seals it for the readers: the grant, in base64url.
+     *
+     * @param passphrase wiped here
+     * @param operator who signs it
+     * @throws ApiException FAILED when the passphrase is wrong, or the piece does not open
+     */
+    public String make(char[] passphrase, TlsMaterial operator) throws IOException {
+        try {
+            PieceHeader header = PieceHeader.parse(Base64.getDecoder().decode(sealed.header()));
+            DomainKeyResource domain =
+                    domains.stream()
+                            .filter(key -> key.domain().equals(header.domain()))
+                            .findFirst()
+                            .orElseThrow(() ->
+                                    failed(
+                                            "The record has no key of the dedup domain of piece "
+                                                    + piece.piece()
+                                                    + ".",
+                                            "The cluster's record is not whole; see: holdfast status."));
+            Reference root =
+                    header.recover(
+                            DomainSecret.open(domain, passphrase).recoveryKey().privateKey());
+            return Base64.getUrlEncoder()
+                    .withoutPadding()
+                    .encodeToString(Grants.make(header, root, readers, operator).toByteArray());
+        } catch (WrongPassphrase e) {
+            throw failed(
+                    "The passphrase does not open the backups of client "
+                            + piece.clientName()
+                            + "; nothing was read.",
+                    "Use the passphrase that init was given.");
+        } catch (WrongKey | StoreException.Corrupt e) {
+            throw failed(
+                    "Piece " + piece.piece() + " cannot be opened: " + e.getMessage() + ".",
+                    "See where else it is kept: holdfast pieces.");
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
+    }
+
+    private static ApiException failed(String what, String next) {
+        return new ApiException(ApiException.Kind.FAILED, what, next);
+    }
+}

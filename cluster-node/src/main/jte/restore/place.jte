@@ -1,0 +1,5 @@
+@param io.holdfast.node.console.restore.WhereStep form
+@param String place
+@param String label
+@param String note
+<label class="choice"><input type="radio" name="place" value="${place}" checked="${form.place().equals(place)}" autofocus="${form.place().equals(place)}"><span>${label}</span><small>${note}</small></label>
