@@ -70,6 +70,8 @@ public record Resource(
         DOMAIN_KEY,
         /** The report of a rehearsal. */
         REHEARSAL,
+        /** Whom to call when a site does not answer. */
+        CONTACT,
         /** An agent, node or operator who may join, once. */
         INVITATION,
         /** What waits, or has waited, for a second person. */

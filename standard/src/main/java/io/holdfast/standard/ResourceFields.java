@@ -31,7 +31,8 @@ public final class ResourceFields {
                             .toList(),
                     Resource.Type.ALERT,
                     AlertResource.FIELDS,
-                    Resource.Type.GROUP,
+                    Resource.Type.CONTACT, List.of("phone", "site"),
+Resource.Type.GROUP,
                     List.of("schedule", "policy", "device"),
                     Resource.Type.DEVICE,
                     List.of("ip", "storage", "location"),
@@ -86,7 +87,8 @@ public final class ResourceFields {
                 switch (resource.type()) {
                     case CLIENT -> ClientResource.of(resource).toResource(id);
                     case ALERT -> AlertResource.checked(resource);
-                    case GROUP -> GroupResource.of(resource).toResource(id);
+                    case CONTACT -> ContactResource.of(resource).toResource(id);
+case GROUP -> GroupResource.of(resource).toResource(id);
                     case DEVICE -> DeviceResource.of(resource).toResource(id);
                     case SCHEDULE -> ScheduleResource.of(resource).toResource(id);
                     case POLICY -> PolicyResource.of(resource).toResource(id);

@@ -83,7 +83,7 @@ public final class HoldfastCommand implements Runnable {
                     StatusCommand.class,
                     FailoverCommand.class,
                     SwitchoverCommand.class,
-                    AutoFailoverCommand.class,
+                    AutoFailoverCommand.class, RecordCommands.Contacts.class,
                     AckPolicyCommand.class,
                     ReadmitCommand.class,
                     RecoveryCommands.Recover.class,

@@ -53,7 +53,11 @@ final class RecordCommands {
             footer = {"", "Example: holdfast policy list"})
     static final class Policies {}
 
-    /** Devices. */
+    /** Contacts. */
+@Command(name = "contact", footer = {"", "Example: holdfast contact list"})
+static final class Contacts {}
+
+/** Devices. */
     @Command(
             name = "device",
             footer = {"", "Example: holdfast device list"})

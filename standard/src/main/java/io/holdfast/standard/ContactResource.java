@@ -1,0 +1,46 @@
+package io.holdfast.standard;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Pattern;
+
+/**
+ * The typed view of a resource of type {@code contact}: somebody who can go and look when a site does not answer.
+ *
+ * @param name who, as it reads after "Call": {@code the machine room}
+ * @param phone as people write it: {@code +90 262 555 01 19}
+ * @param site the one that they can see; empty for both
+ */
+public record ContactResource(String name, String phone, Optional<Site> site) {
+    private static final Pattern PHONE = Pattern.compile("\\+?[0-9 ()./-]{1,38}[0-9]");
+
+    /** Checks every field. */
+    public ContactResource {
+        ResourceInfo.require("contact name", name);
+        if (!PHONE.matcher(phone).matches()) {
+            throw new FormatException(
+                    "phone of contact '" + name + "'", phone, 0, "a number, as in +90 262 555 01 19");
+        }
+        if (site.equals(Optional.of(Site.WITNESS))) {
+            throw new FormatException("site of contact '" + name + "'", "witness", 0, "local or dr");
+        }
+    }
+
+    /** Reads a resource. @throws FormatException naming the resource and the key */
+    public static ContactResource of(Resource resource) {
+        ResourceInfo info = ResourceInfo.of(resource, Resource.Type.CONTACT);
+        return new ContactResource(
+                resource.name(),
+                info.text("phone"),
+                info.optional("site").map(word -> info.parse("site", word, Site::ofWord)));
+    }
+
+    /** The resource of this view. */
+    public Resource toResource(UUID id) {
+        Map<String, String> info = new HashMap<>(Map.of("phone", phone));
+        site.ifPresent(s -> info.put("site", s.word()));
+        return ResourceInfo.resource(id, Resource.Type.CONTACT, name, info);
+    }
+}
