@@ -31,8 +31,9 @@ public final class ResourceFields {
                             .toList(),
                     Resource.Type.ALERT,
                     AlertResource.FIELDS,
-                    Resource.Type.CONTACT, List.of("phone", "site"),
-Resource.Type.GROUP,
+                    Resource.Type.CONTACT,
+                    List.of("phone", "site"),
+                    Resource.Type.GROUP,
                     List.of("schedule", "policy", "device"),
                     Resource.Type.DEVICE,
                     List.of("ip", "storage", "location"),
@@ -88,7 +89,7 @@ Resource.Type.GROUP,
                     case CLIENT -> ClientResource.of(resource).toResource(id);
                     case ALERT -> AlertResource.checked(resource);
                     case CONTACT -> ContactResource.of(resource).toResource(id);
-case GROUP -> GroupResource.of(resource).toResource(id);
+                    case GROUP -> GroupResource.of(resource).toResource(id);
                     case DEVICE -> DeviceResource.of(resource).toResource(id);
                     case SCHEDULE -> ScheduleResource.of(resource).toResource(id);
                     case POLICY -> PolicyResource.of(resource).toResource(id);

@@ -151,8 +151,9 @@ class FormatsTest {
                         .toResource(ID, "North Africa", Map.of("rack", "7")),
                 ResourceInfo.resource(ID, Resource.Type.ALERT, "ops", Map.of("via", "slack")),
                 new GroupResource("nightly", "night", "month", "dd1").toResource(ID),
-                new ContactResource("the porter", "+90 (262) 555-0119", Optional.of(Site.DR)).toResource(ID),
-new DeviceResource("dd1", "10.10.11.45", Endpoint.parse("10.10.11.44:6543"), "/m")
+                new ContactResource("the porter", "+90 (262) 555-0119", Optional.of(Site.DR))
+                        .toResource(ID),
+                new DeviceResource("dd1", "10.10.11.45", Endpoint.parse("10.10.11.44:6543"), "/m")
                         .toResource(ID),
                 new ScheduleResource(
                                 "night",
@@ -201,7 +202,7 @@ new DeviceResource("dd1", "10.10.11.45", Endpoint.parse("10.10.11.44:6543"), "/m
                                 case ALERT -> ResourceFields.canonical(resource);
                                 case GROUP -> GroupResource.of(resource).toResource(ID);
                                 case CONTACT -> ContactResource.of(resource).toResource(ID);
-case DEVICE -> DeviceResource.of(resource).toResource(ID);
+                                case DEVICE -> DeviceResource.of(resource).toResource(ID);
                                 case SCHEDULE -> ScheduleResource.of(resource).toResource(ID);
                                 case POLICY -> PolicyResource.of(resource).toResource(ID);
                                 case CATALOG -> CatalogResource.of(resource).toResource(ID);

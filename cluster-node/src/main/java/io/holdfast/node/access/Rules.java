@@ -31,6 +31,7 @@ final class Rules {
 
     Rules() {
         history();
+        sites();
         cluster();
         clients();
         files();
@@ -54,6 +55,11 @@ final class Rules {
                 "jobCourse",
                 UUID.class,
                 (r, id) -> r.forClient(r.api().jobCourse(id).job().clientName()).jobCourse(id));
+    }
+
+    private void sites() {
+        anybody("standing");
+        whole(VIEW, "outlook");
     }
 
     private void cluster() {

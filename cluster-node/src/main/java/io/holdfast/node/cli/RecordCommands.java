@@ -54,10 +54,12 @@ final class RecordCommands {
     static final class Policies {}
 
     /** Contacts. */
-@Command(name = "contact", footer = {"", "Example: holdfast contact list"})
-static final class Contacts {}
+    @Command(
+            name = "contact",
+            footer = {"", "Example: holdfast contact list"})
+    static final class Contacts {}
 
-/** Devices. */
+    /** Devices. */
     @Command(
             name = "device",
             footer = {"", "Example: holdfast device list"})

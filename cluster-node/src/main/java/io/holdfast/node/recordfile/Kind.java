@@ -165,10 +165,14 @@ public enum Kind {
                     Field.TRUTH,
                     "Backed up no more; its pieces can be restored until they expire.")),
     /** Whom to call. */
-    CONTACT(Resource.Type.CONTACT, "contacts", "Contacts: whom to call when a site does not answer.",
-      "machine-room --phone '+90 262 555 01 19' --site local",
-      Field.required("phone", "NUMBER", "The console shows it before anybody takes over."),
-      Field.optional("site", "SITE", "Where they can go and look: local or dr. Default: both.")),
+    CONTACT(
+            Resource.Type.CONTACT,
+            "contacts",
+            "Contacts: whom to call when a site does not answer.",
+            "machine-room --phone '+90 262 555 01 19' --site local",
+            Field.required("phone", "NUMBER", "The console shows it before anybody takes over."),
+            Field.optional(
+                    "site", "SITE", "Where they can go and look: local or dr. Default: both.")),
 
     /** Who is told what. */
     ALERT(

@@ -4,11 +4,13 @@ import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.LossLedgerView;
 import io.holdfast.node.api.MoveView;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.OutlookView;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.api.SiteApi;
+import io.holdfast.node.api.StandingView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StorageView;
 import io.holdfast.node.api.SwitchoverView;
@@ -130,6 +132,18 @@ class FailoverController {
                         PeerFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""));
         return Calls.as(request, () -> api.reconcileSign(complete));
+    }
+
+    /** Which site acts, and how the other one stands. Asks nobody. */
+    @Get("/sites/standing")
+    StandingView standing(HttpRequest<?> request) {
+        return Calls.as(request, api::standing);
+    }
+
+    /** What the record says of a move to the site that is not active. Asks nobody. */
+    @Get("/sites/outlook")
+    OutlookView outlook(HttpRequest<?> request) {
+        return Calls.as(request, api::outlook);
     }
 
     /** Adds or removes a site. */

@@ -1,5 +1,6 @@
 package io.holdfast.node.server;
 
+import io.holdfast.node.service.DisasterService;
 import io.holdfast.agent.AlarmKeeper;
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.epoch.EpochGuard;
@@ -577,6 +578,7 @@ final class NodeServer implements AutoCloseable {
         certificates.start(controller.tempo());
         own(clerk).start(controller.tempo());
         List<Object> parts = new ArrayList<>(List.of(api));
+        parts.add(new DisasterService(log, watch, controller, mbrFile::current, clock));
         parts.add(finder);
         PeopleService people = new PeopleService(api.serving(), log, tls, config.identity(), clock);
         parts.add(people);

@@ -1,0 +1,15 @@
+package io.holdfast.node.api;
+
+/**
+ * What a node can say of the two sites with nothing but itself: a part of {@link NodeApi}. Neither call asks another
+ * process or wakes a resting node.
+ */
+public interface DisasterApi {
+    /** Which site acts, and how the other one stands. Names no client. */
+    @Route(value = "GET /sites/standing", patience = Route.Patience.QUICK)
+    StandingView standing();
+
+    /** What the record says of a move to the site that is not active. Grows with the number of clients. */
+    @Route("GET /sites/outlook")
+    OutlookView outlook();
+}

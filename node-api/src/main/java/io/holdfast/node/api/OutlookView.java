@@ -1,0 +1,54 @@
+package io.holdfast.node.api;
+
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the record says of a move to the passive site. The active site knows more of it than a {@link PreflightView}
+ * can: it has the backups that the other one never heard of.
+ *
+ * @param atRisk the jobs that a failover now would list
+ * @param goOn how many clients would be backed up there
+ * @param criticalWaiting names of the critical clients that would not
+ * @param othersWaiting how many more would not
+ * @param unmapped what would be needed there, and has no address there
+ * @param rehearsals the newest first, at most {@value #MOST_REHEARSALS}
+ * @param rehearsalTimes of the schedules that start one: {@code 0 4 * * 0 (UTC)}
+ */
+public record OutlookView(
+        List<LossLedgerView.Entry> atRisk,
+        int goOn,
+        List<String> criticalWaiting,
+        int othersWaiting,
+        List<IdentifierView> unmapped,
+        List<Rehearsal> rehearsals,
+        List<String> rehearsalTimes) {
+    /** Older reports stay in the record. */
+    public static final int MOST_REHEARSALS = 8;
+
+    /** Copies the lists. */
+    public OutlookView {
+        atRisk = List.copyOf(atRisk);
+        criticalWaiting = List.copyOf(criticalWaiting);
+        unmapped = List.copyOf(unmapped);
+        rehearsals = List.copyOf(rehearsals);
+        rehearsalTimes = List.copyOf(rehearsalTimes);
+    }
+
+    /**
+     * A {@link RehearsalView} in short.
+     *
+     * @param id of its report
+     * @param started when; absent when its report cannot be read
+     * @param gaps how many it names
+     * @param finding its first problem, or what became of its samples
+     */
+    public record Rehearsal(
+            UUID id,
+            @Nullable Moment started,
+            RehearsalView.Verdict verdict,
+            RehearsalView.Rto rto,
+            int gaps,
+            String finding) {}
+}
