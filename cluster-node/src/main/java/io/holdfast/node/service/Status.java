@@ -272,14 +272,19 @@ public final class Status {
                 version);
     }
 
-    private <T> List<T> ask(List<Callable<T>> questions) {
+    /** The keys are what is said of those who do not answer in time: they must not drop out of sight. */
+    private <T> List<T> ask(List<Map.Entry<T, Callable<T>>> questions) {
         List<T> answers = new ArrayList<>();
         try {
             for (Future<T> answer :
-                    asking.invokeAll(questions, ASK_MILLIS, TimeUnit.MILLISECONDS)) {
-                if (!answer.isCancelled()) {
-                    answers.add(answer.get());
-                }
+                    asking.invokeAll(
+                            questions.stream().map(Map.Entry::getValue).toList(),
+                            ASK_MILLIS,
+                            TimeUnit.MILLISECONDS)) {
+                answers.add(
+                        answer.isCancelled()
+                                ? questions.get(answers.size()).getKey()
+                                : answer.get());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -303,8 +308,9 @@ public final class Status {
         for (Endpoint at : Peers.at(lookup, lookup.catalogAddresses(), site)) {
             answers.put("catalog " + at, () -> catalog("", site, at).reachable());
         }
-        List<Callable<String>> questions = new ArrayList<>();
-        answers.forEach((who, asked) -> questions.add(() -> asked.getAsBoolean() ? who : ""));
+        List<Map.Entry<String, Callable<String>>> questions = new ArrayList<>();
+        answers.forEach((who, asked) ->
+                questions.add(Map.entry("", () -> asked.getAsBoolean() ? who : "")));
         List<String> alive = ask(questions);
         return answers.keySet().stream()
                 .filter(who -> !alive.contains(who))
@@ -333,11 +339,15 @@ public final class Status {
     }
 
     private List<StatusView.Store> stores(RecordView lookup) {
-        List<Callable<StatusView.Store>> questions = new ArrayList<>();
+        List<Map.Entry<StatusView.Store, Callable<StatusView.Store>>> questions = new ArrayList<>();
         for (DeviceResource device : lookup.devices()) {
             for (Site where : List.of(Site.LOCAL, Site.DR)) {
                 lookup.at(device.storage(), where)
-                        .ifPresent(endpoint -> questions.add(() -> store(where, endpoint)));
+                        .ifPresent(endpoint ->
+                                questions.add(
+                                        Map.entry(
+                                                silent(where, endpoint),
+                                                () -> store(where, endpoint))));
             }
         }
         return ask(questions);
@@ -358,13 +368,21 @@ public final class Status {
         }
     }
 
+    private static StatusView.Store silent(Site where, Endpoint endpoint) {
+        return new StatusView.Store(where.word(), endpoint.toString(), false, -1, -1, -1);
+    }
+
     private List<StatusView.CatalogState> catalogs(RecordView lookup) {
-        List<Callable<StatusView.CatalogState>> questions = new ArrayList<>();
+        List<Map.Entry<StatusView.CatalogState, Callable<StatusView.CatalogState>>> questions =
+                new ArrayList<>();
         for (CatalogResource catalog : lookup.catalogs()) {
             for (Site where : List.of(Site.LOCAL, Site.DR)) {
                 lookup.at(catalog.address(), where)
                         .ifPresent(endpoint ->
-                                questions.add(() -> catalog(catalog.name(), where, endpoint)));
+                                questions.add(
+                                        Map.entry(
+                                                silent(catalog.name(), where, endpoint),
+                                                () -> catalog(catalog.name(), where, endpoint))));
             }
         }
         return ask(questions);
@@ -376,8 +394,12 @@ public final class Status {
             return new StatusView.CatalogState(
                     name, where.word(), endpoint.toString(), true, s.pieces());
         } catch (RemoteException e) {
-            return new StatusView.CatalogState(name, where.word(), endpoint.toString(), false, -1);
+            return silent(name, where, endpoint);
         }
+    }
+
+    private static StatusView.CatalogState silent(String name, Site where, Endpoint endpoint) {
+        return new StatusView.CatalogState(name, where.word(), endpoint.toString(), false, -1);
     }
 
     private static List<StatusView.ClientState> clients(RecordView lookup, Site active) {
