@@ -4,13 +4,13 @@
 @param String title
 @param gg.jte.Content content
 !{var status = visit.status();}
-!{var line = SiteLine.of(status);}
+!{var line = SiteLine.of(visit.sites(), status.rpoSeconds()); var sites = visit.sites(); var bar = line.bar().orElse(null);}
 @template.kit.bare(visit = visit, title = title, content = @`
 <a class="skip" href="#main">Skip to content</a>
 <div id="alarm" data-live role="status">
-  @if(!line.alarm().isEmpty())
+  @if(bar != null)
     <div class="tape" aria-hidden="true"></div>
-    <div class="alarm">@template.kit.i("warn")<b>DR mode.</b> <span>${line.alarm()}</span> <a href="/dr">The way home</a></div>
+    <div class="alarm">@template.kit.i("warn")<b>${bar.lead()}</b> <span>${bar.text()}</span> <a href="${bar.path()}">${bar.link()}</a></div>
   @endif
 </div>
 <div class="frame">
@@ -18,10 +18,10 @@
     <button class="btn quiet menu" type="button" data-menu aria-expanded="false" aria-controls="nav">@template.kit.i("menu")<span class="sr">Menu</span></button>
     <a class="brand" href="/">@template.kit.i("logo") Holdfast <small class="clip">${status.name()}</small></a>
     <a class="siteline" href="/dr" id="siteline" data-live>
-      <b>${line.first()}</b> ${line.firstIs()}
-      @if(!line.second().isEmpty())
-        <svg class="link" viewBox="0 0 56 12" aria-hidden="true"><path d="${line.linked() ? "M0 6h50M46 2l5 4-5 4" : "M0 6h18M38 6h18M24 2l8 8M32 2l-8 8"}" fill="none" stroke="currentColor" stroke-width="1.5"/></svg>
-        <b>${line.second()}</b> ${line.secondIs()}
+      <b>${sites.active().site()}</b> ${sites.is(sites.active())}
+      @if(!sites.hasOneSite())
+        <svg class="link" viewBox="0 0 56 12" aria-hidden="true"><path d="${sites.linked() ? "M0 6h50M46 2l5 4-5 4" : "M0 6h18M38 6h18M24 2l8 8M32 2l-8 8"}" fill="none" stroke="currentColor" stroke-width="1.5"/></svg>
+        <b>${sites.passive().site()}</b> ${sites.is(sites.passive())}
       @endif
       @template.kit.badge(line.tone(), line.badge())
     </a>

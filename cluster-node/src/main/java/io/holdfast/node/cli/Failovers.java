@@ -5,19 +5,13 @@ import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.LossLedgerView;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.ReconcileView;
-import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StepView;
 import io.holdfast.node.api.SuspendedView;
 import io.holdfast.node.api.SwitchoverView;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.UUID;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** How failovers look to people. */
 final class Failovers {
@@ -187,45 +181,23 @@ final class Failovers {
         Text.Table table = new Text.Table("SETTING", "TYPE", "CLASS", "ITEM", "DETAIL");
         for (ReconcileView.Setting s : settings) {
             table.row(s.resource(), s.type(), s.classification(), s.item().toString(), s.detail());
-            for (String line : differences(s)) {
-                table.row("", "", "", "", "  " + line);
+            for (ReconcileView.Difference d : s.differences()) {
+                table.row(
+                        "",
+                        "",
+                        "",
+                        "",
+                        "  "
+                                + d.name()
+                                + ": base "
+                                + d.base()
+                                + ", theirs "
+                                + d.theirs()
+                                + ", ours "
+                                + d.ours());
             }
         }
         return table.isEmpty() ? "" : table.toString();
-    }
-
-    /** The fields that are not the same in base, theirs and ours. Keys are not shown. */
-    private static List<String> differences(ReconcileView.Setting s) {
-        TreeSet<String> fields = new TreeSet<>();
-        List<Map<String, String>> all =
-                Stream.of(s.base(), s.theirs(), s.ours()).map(Failovers::fields).toList();
-        all.forEach(map -> fields.addAll(map.keySet()));
-        return fields.stream()
-                .filter(f -> all.stream().map(m -> m.get(f)).distinct().count() > 1)
-                .map(f ->
-                        f
-                                + ": base "
-                                + shown(all.get(0).get(f))
-                                + ", theirs "
-                                + shown(all.get(1).get(f))
-                                + ", ours "
-                                + shown(all.get(2).get(f)))
-                .toList();
-    }
-
-    private static Map<String, String> fields(@Nullable ResourceView view) {
-        Map<String, String> fields = new TreeMap<>();
-        if (view != null) {
-            fields.put("name", view.name());
-            fields.put("domain", view.domain());
-            fields.put("category", view.category());
-            fields.putAll(view.info());
-        }
-        return fields;
-    }
-
-    private static String shown(@Nullable String value) {
-        return value == null ? "-" : value.length() > 60 ? value.substring(0, 60) + "..." : value;
     }
 
     private static void steps(StringBuilder text, List<StepView> steps) {

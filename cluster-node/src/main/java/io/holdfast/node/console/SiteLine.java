@@ -1,51 +1,90 @@
 package io.holdfast.node.console;
 
-import io.holdfast.node.api.StatusView;
+import io.holdfast.node.api.StandingView;
+import java.util.Optional;
 
 /**
- * The line on top of every page: which site acts, and how the other one stands. Pure.
+ * What stands on top of every page beside the two sites: a badge, and in a disaster the amber bar. Pure.
  *
- * @param first the site on the left
- * @param firstIs what it is: {@code active}, {@code silent}
- * @param second the site on the right; empty where there is one alone
- * @param linked whether they hear each other
- * @param tone of the badge: {@code good}, {@code warn}, {@code bad}, or empty
- * @param alarm what the amber bar says; empty unless DR is active
+ * @param tone of the badge: {@code good}, {@code warn}, {@code bad} or {@code live}
  */
-public record SiteLine(
-        String first,
-        String firstIs,
-        String second,
-        String secondIs,
-        boolean linked,
-        String tone,
-        String badge,
-        String alarm) {
-    /** As one node sees it. */
-    public static SiteLine of(StatusView status) {
-        String active = status.activeSite();
-        if (status.replication().equals("NONE")) {
-            return new SiteLine(active, "active", "", "", false, "warn", "one site only", "");
-        }
-        String other = active.equals("dr") ? "local" : "dr";
-        boolean linked = answers(status, active) && answers(status, other);
-        boolean sync = linked && status.replication().equals("SYNC");
-        return new SiteLine(
-                active,
-                answers(status, active) ? "active" : "silent",
-                other,
-                sync
-                        ? "in sync"
-                        : linked
-                                ? "catching up"
-                                : answers(status, other) ? "standing by" : "silent",
-                linked,
-                sync ? "good" : "warn",
-                Words.span(status.rpoSeconds()) + " at risk",
-                active.equals("dr") ? linked ? "Local is back." : "Local is lost." : "");
+public record SiteLine(String tone, String badge, Optional<Bar> bar) {
+    /** A backup that is on its way to the other site for no longer than this is as on every day. */
+    private static final double USUAL_SECONDS = 300;
+
+    /**
+     * The amber bar. It is read aloud when it changes, so nothing in it counts seconds.
+     *
+     * @param lead its first words, in bold
+     * @param link the words of its link
+     * @param path where that leads
+     */
+    public record Bar(String lead, String text, String link, String path) {}
+
+    /** @param secondsAtRisk the age of the oldest change that is at one site only */
+    public static SiteLine of(Sites sites, double secondsAtRisk) {
+        Optional<Bar> bar = bar(sites);
+        return switch (sites.phase()) {
+            case MOVING -> new SiteLine("live", "moving", bar);
+            case ACTIVE_SILENT ->
+                    new SiteLine("bad", "no contact for " + sites.silence(sites.active()), bar);
+            case WAITS, NO_LEADER -> new SiteLine("bad", "no backups start", bar);
+            case ONE_SITE -> new SiteLine("warn", "one site only", bar);
+            case ALONE -> new SiteLine("warn", "one site left", bar);
+            case RETURNING, CATCHING_UP -> new SiteLine("warn", "not level yet", bar);
+            case UNSIGNED -> new SiteLine("warn", "report to sign", bar);
+            case LEVEL ->
+                    new SiteLine(
+                            secondsAtRisk > USUAL_SECONDS ? "warn" : "good",
+                            Words.span(secondsAtRisk) + " at risk",
+                            bar);
+        };
     }
 
-    private static boolean answers(StatusView status, String site) {
-        return status.members().stream().anyMatch(m -> m.site().equals(site) && m.reachable());
+    private static Optional<Bar> bar(Sites sites) {
+        if (sites.isTimeToTakeOver() && sites.phase() != Sites.Phase.MOVING) {
+            return Optional.of(
+                    new Bar(
+                            Sites.title(sites.there()) + " does not answer.",
+                            "Perhaps nobody is backed up. These pages show what was known before.",
+                            "To the takeover",
+                            "/takeover"));
+        }
+        if (!sites.atDr()) {
+            return Optional.empty();
+        }
+        StandingView view = sites.view();
+        StandingView.Change change = view.change();
+        String clients =
+                "Backups go on for "
+                        + Words.count(view.backedUp(), "client")
+                        + (view.waiting() == 0
+                                ? "."
+                                : ", and wait for " + Words.count(view.waiting()) + ".");
+        String text =
+                switch (sites.phase()) {
+                    case MOVING -> "The active site is being changed.";
+                    case ACTIVE_SILENT -> "DR does not answer here.";
+                    case WAITS, NO_LEADER -> "DR gives no orders at the moment.";
+                    case ONE_SITE, ALONE ->
+                            "Local is " + sites.is(sites.passive()) + ". " + clients;
+                    case RETURNING -> "Local is back, and hands over what only it had.";
+                    case UNSIGNED -> "Local is back, with changes that somebody has to look at.";
+                    case CATCHING_UP -> "Local answers, and is catching up.";
+                    case LEVEL ->
+                            !sites.tookOver()
+                                    ? "Moved on purpose. " + clients
+                                    : view.backupsAtRisk() == 0
+                                            ? "Local is back and has caught up."
+                                            : "Local is back. Backups are still on their way to it.";
+                };
+        return Optional.of(
+                new Bar(
+                        change == null
+                                ? "DR mode."
+                                : "DR mode since " + Words.date(change.at()) + ".",
+                        text,
+                        sites.phase() == Sites.Phase.LEVEL ? "Go home" : "The way home",
+                        "/dr"));
     }
 }

@@ -45,6 +45,7 @@ public final class Visit {
     private final Map<String, List<String>> fields = new LinkedHashMap<>();
     private byte[] body = {};
     private @Nullable StatusView status;
+    private @Nullable Sites sites;
     private @Nullable Instant behind;
 
     Visit(Desk desk, HttpRequest<?> request, Optional<Person> person) {
@@ -148,6 +149,14 @@ public final class Visit {
     /** This node, asked as the person. May be used by other threads, and after the answer. */
     public NodeApi api() {
         return desk.as(person(), Origin.of(request.getRemoteAddress()));
+    }
+
+    /** How the two sites stand, which is known at once; the same all through a page. */
+    public Sites sites() {
+        if (sites == null) {
+            sites = new Sites(api().standing());
+        }
+        return sites;
     }
 
     /** The cluster as this node sees it; the same all through a page. */

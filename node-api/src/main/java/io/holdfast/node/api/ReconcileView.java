@@ -1,6 +1,8 @@
 package io.holdfast.node.api;
 
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -87,7 +89,44 @@ public record ReconcileView(
             String detail,
             @Nullable ResourceView base,
             @Nullable ResourceView theirs,
-            @Nullable ResourceView ours) {}
+            @Nullable ResourceView ours) {
+        /** The fields that are not the same in base, theirs and ours. Keys are not shown. */
+        public List<Difference> differences() {
+            List<Map<String, String>> all = List.of(fields(base), fields(theirs), fields(ours));
+            return all.stream()
+                    .flatMap(m -> m.keySet().stream())
+                    .distinct()
+                    .sorted()
+                    .filter(f -> all.stream().map(m -> m.get(f)).distinct().count() > 1)
+                    .map(f ->
+                            new Difference(
+                                    f,
+                                    shown(all.get(0).get(f)),
+                                    shown(all.get(1).get(f)),
+                                    shown(all.get(2).get(f))))
+                    .toList();
+        }
+
+        private static Map<String, String> fields(@Nullable ResourceView view) {
+            Map<String, String> fields = new TreeMap<>();
+            if (view != null) {
+                fields.put("name", view.name());
+                fields.put("domain", view.domain());
+                fields.put("category", view.category());
+                fields.putAll(view.info());
+            }
+            return fields;
+        }
+
+        private static String shown(@Nullable String value) {
+            return value == null
+                    ? "-"
+                    : value.length() > 60 ? value.substring(0, 60) + "..." : value;
+        }
+    }
+
+    /** One field of a {@link Setting}, for people: a long value is cut, a missing one is a dash. */
+    public record Difference(String name, String base, String theirs, String ours) {}
 
     /** A job with two different pieces; verify both. */
     public record Corrupt(UUID job, String clientName, String theirs, String ours) {}
