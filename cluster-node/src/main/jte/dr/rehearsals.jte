@@ -17,7 +17,7 @@
   @endif
   @template.dr.unknown(model.outlook())
   @if(outlook != null)
-    @if(outlook.rehearsals().isEmpty())@if(!runs)<p>Never rehearsed. Nobody knows yet how long a takeover takes, or whether a restore works there.</p>@endif
+    @if(outlook.rehearsals().isEmpty())@if(!runs)<p>Never rehearsed. A rehearsal shows how long a takeover takes, and whether restores work.</p>@endif
     @else
       <table>
         <thead><tr><th>When</th><th>Result</th><th class="num p2">Writable</th><th class="num">First byte restored</th><th class="num p2">First critical backup</th><th class="p3">Samples</th></tr></thead>

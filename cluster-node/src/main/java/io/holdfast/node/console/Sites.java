@@ -61,7 +61,7 @@ public record Sites(StandingView view) {
         if (view.needsSignature()) {
             return Phase.UNSIGNED;
         }
-        return view.inSync() && has(passive(), "STANDBY") ? Phase.LEVEL : Phase.CATCHING_UP;
+        return inSync() ? Phase.LEVEL : Phase.CATCHING_UP;
     }
 
     /** The site that owns the epoch. */
@@ -97,6 +97,11 @@ public record Sites(StandingView view) {
     /** Whether somebody gives orders. */
     public boolean hasLeader() {
         return active().nodes().stream().anyMatch(StandingView.Node::leader);
+    }
+
+    /** Whether the passive site acknowledges each write. A record that it has left may still say so. */
+    public boolean inSync() {
+        return view.inSync() && has(passive(), "STANDBY");
     }
 
     /** Whether both sites answer. */

@@ -368,10 +368,6 @@ public final class Status {
         }
     }
 
-    private static StatusView.Store silent(Site where, Endpoint endpoint) {
-        return new StatusView.Store(where.word(), endpoint.toString(), false, -1, -1, -1);
-    }
-
     private List<StatusView.CatalogState> catalogs(RecordView lookup) {
         List<Map.Entry<StatusView.CatalogState, Callable<StatusView.CatalogState>>> questions =
                 new ArrayList<>();

@@ -29,10 +29,25 @@ public final class Checks {
             Sites sites,
             OutlookView outlook,
             List<StatusView.Store> stores,
-            List<StatusView.CatalogState> catalogs) {
+            List<StatusView.CatalogState> catalogs,
+            List<StatusView.Need> needs) {
         String to = Sites.name(sites.passive());
         List<Check> checks = new ArrayList<>();
-        checks.add(restores(sites.passive(), outlook.unmapped(), stores, catalogs));
+        checks.add(
+                needs.stream()
+                        .filter(n ->
+                                n.kind().equals("damage")
+                                        && n.subject().endsWith(" " + sites.passive().site()))
+                        .findFirst()
+                        .map(n ->
+                                new Check(
+                                        "bad",
+                                        "The store at " + to + " is not whole",
+                                        "",
+                                        n.what(),
+                                        "/storage"))
+                        .orElseGet(() ->
+                                restores(sites.passive(), outlook.unmapped(), stores, catalogs)));
         List<String> silent =
                 sites.passive().nodes().stream()
                         .filter(n -> n.role() == null)
@@ -123,7 +138,7 @@ public final class Checks {
         Moment since = sites.active().silentSince();
         if (since != null) {
             String after =
-                    sites.active().heard() && sites.view().inSync()
+                    sites.active().heard() && sites.inSync()
                             ? "after " + Words.exact(since)
                             : "since both sites were last level";
             return new Check(
@@ -135,7 +150,7 @@ public final class Checks {
                                     : "Not whole here: " + whose + ".")
                             + " What is lost comes back with that site, if its disks survive.");
         }
-        if (sites.linked() && sites.view().inSync()) {
+        if (sites.linked() && sites.inSync()) {
             return atRisk.isEmpty()
                     ? new Check("good", "Nothing would be lost", "", "")
                     : new Check("warn", "Running, or not at both sites", count, whose, "/jobs");

@@ -7,6 +7,7 @@ import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StandingView;
+import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.SwitchoverView;
 import io.holdfast.node.console.Sites;
 import io.holdfast.node.console.Sites.Phase;
@@ -43,7 +44,7 @@ public record DrPage(
         if (moved().isPresent() && sites.hasLeader()) {
             return new Head(
                     sites.atDr() ? "The cluster has moved to DR" : "The cluster is home again",
-                    "Nothing was lost. " + Sites.title(sites.active()) + " is active.");
+                    "The move has lost nothing. " + Sites.title(sites.active()) + " is active.");
         }
         return switch (isMoving() ? Phase.MOVING : sites.phase()) {
             case MOVING ->
@@ -80,7 +81,10 @@ public record DrPage(
                                     "Take nothing over: local goes on. What is backed up now is only at local, until DR is started again.");
             case RETURNING ->
                     new Head(
-                            other + " is back, and is being merged",
+                            other
+                                    + (sites.view().change() == null || sites.tookOver()
+                                            ? " is back, and is being merged"
+                                            : " joins as the standby"),
                             "It can give no orders. The backups that only it had come over by themselves.");
             case UNSIGNED ->
                     new Head(
@@ -123,9 +127,14 @@ public record DrPage(
                     known.rehearsals().getFirst().finding());
         }
         return new Head(
-                "Ready to go on at the DR site",
+                "Ready to go on at the DR site"
+                        + (known.criticalWaiting().isEmpty()
+                                ? ""
+                                : ", but for "
+                                        + Words.count(
+                                                known.criticalWaiting().size(), "critical client")),
                 known.atRisk().isEmpty()
-                        ? "Both sites have the same record and backups. A loss of local would cost nothing now."
+                        ? "Both sites have the same record and backups. A loss of local would cost none of them."
                         : "A loss of local now would cost "
                                 + Words.count(known.atRisk().size(), "job")
                                 + ", running or not at DR.");
@@ -162,7 +171,7 @@ public record DrPage(
         Phase phase = sites.phase();
         StandingView.Change change = sites.view().change();
         boolean back = sites.linked();
-        boolean level = back && sites.view().inSync() && phase != Phase.RETURNING;
+        boolean level = back && sites.inSync() && phase != Phase.RETURNING;
         List<Check> way = new ArrayList<>();
         way.add(
                 new Check(
@@ -205,6 +214,15 @@ public record DrPage(
                         "",
                         "At a time you choose. Its button will be here."));
         return way;
+    }
+
+    /** What stands in the way of a move, and is not said by the page itself. */
+    public static List<StatusView.Need> obstacles(List<StatusView.Need> needs) {
+        return needs.stream()
+                .filter(n ->
+                        List.of("stuck", "not-shipped", "storage-lost", "site-leaves")
+                                .contains(n.kind()))
+                .toList();
     }
 
     /** What has become of a job of the loss ledger: the tone and text of its badge. */

@@ -80,7 +80,8 @@ class DrPages {
         StatusView status = asked.value();
         OutlookView known = outlook.value();
         return status != null && known != null
-                ? Checks.ahead(visit.sites(), known, status.stores(), status.catalogs())
+                ? Checks.ahead(
+                        visit.sites(), known, status.stores(), status.catalogs(), status.needs())
                 : Stream.of(outlook, asked)
                         .flatMap(a -> Stream.ofNullable(a.error()))
                         .map(e -> new Check("warn", "That cannot be shown", "", e.getMessage()))
