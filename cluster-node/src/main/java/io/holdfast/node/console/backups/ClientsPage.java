@@ -1,0 +1,122 @@
+package io.holdfast.node.console.backups;
+
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.HistoryView.Client;
+import io.holdfast.node.api.JobSearchApi;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.console.Visit;
+import io.holdfast.node.console.Words;
+import io.holdfast.standard.ClientResource;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+
+/**
+ * The list of clients, the worst first.
+ *
+ * @param resources by name
+ */
+public record ClientsPage(
+        Query query,
+        HistoryView history,
+        Map<String, ResourceView> resources,
+        boolean hasTwoSites) {
+    static ClientsPage of(Visit visit) {
+        return new ClientsPage(
+                Query.of(visit, "/clients", "q", "show", "skip"),
+                visit.recent("history", fresh(visit), api -> api.history(HistoryApi.Period.MONTH))
+                        .value(),
+                resources(visit.api()),
+                !visit.status().replication().equals("NONE"));
+    }
+
+    /** How old a history may be. What it costs grows with the clients: with few it is always new. */
+    static Duration fresh(Visit visit) {
+        return Duration.ofMillis(Math.clamp(30L * visit.status().clients().size(), 500, 30_000));
+    }
+
+    static Map<String, ResourceView> resources(NodeApi api) {
+        return api.resources("client").stream()
+                .collect(Collectors.toMap(ResourceView::name, r -> r));
+    }
+
+    /** The state, in a sentence. */
+    public String title() {
+        List<Client> inUse = history.clients().stream().filter(c -> !c.retired()).toList();
+        if (inUse.isEmpty()) {
+            return "No client is backed up";
+        }
+        long safe =
+                inUse.stream().filter(c -> hasTwoSites ? c.atBoth() : c.newest() != null).count();
+        return Words.count(safe)
+                + " of "
+                + Words.count(inUse.size(), "client")
+                + (hasTwoSites
+                        ? " can be restored to the newest point at both sites"
+                        : " can be restored");
+    }
+
+    /** Those that the search finds, of {@code critical} ones, those that need {@code attention}, or else all. */
+    public List<Client> matching(String show) {
+        String text = query.text("q").strip().toLowerCase(Locale.ROOT);
+        return history.clients().stream()
+                .filter(c -> resources.containsKey(c.name()))
+                .filter(c ->
+                        switch (show) {
+                            case "critical" -> c.critical();
+                            case "attention" ->
+                                    !c.retired()
+                                            && (c.trouble() != null
+                                                    || c.newest() == null
+                                                    || hasTwoSites && !c.atBoth());
+                            default -> true;
+                        })
+                .filter(c -> text.isEmpty() || words(c).contains(text))
+                .toList();
+    }
+
+    private String words(Client client) {
+        ClientResource view = resource(client);
+        return String.join(
+                        " ",
+                        client.name(),
+                        client.group(),
+                        client.policy(),
+                        view.address().toString(),
+                        view.owner())
+                .toLowerCase(Locale.ROOT);
+    }
+
+    /** Those on this page. */
+    public List<Client> rows() {
+        return matching(query.text("show")).stream()
+                .skip(query.skip())
+                .limit(JobSearchApi.PAGE)
+                .toList();
+    }
+
+    /** How one of the rows is set up. */
+    public ClientResource resource(Client client) {
+        return ClientResource.of(Objects.requireNonNull(resources.get(client.name())).toResource());
+    }
+
+    /** What the loss of site local would mean for it. */
+    public String afterLoss(Client client) {
+        if (!client.atBoth()
+                && client.points() >= 0
+                && client.pointsAtOneSite() >= client.points()) {
+            return "no point at both sites";
+        }
+        if (!client.retired() && resource(client).drAddress().isPresent()) {
+            return "backups go on";
+        }
+        return client.critical() && !client.retired()
+                ? "no address at DR"
+                : client.atBoth() || client.points() > 0 ? "can be restored" : "unknown";
+    }
+}

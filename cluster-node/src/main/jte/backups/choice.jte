@@ -1,0 +1,5 @@
+@param io.holdfast.node.console.backups.Query query
+@param String name
+@param String value
+@param String label
+<a href="${query.with(name, value)}" aria-current="${query.text(name).equals(value) ? "true" : null}">${label}</a>
