@@ -4,6 +4,7 @@ import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.Glance;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.Route;
@@ -44,7 +45,7 @@ record Desk(
         if (Objects.requireNonNull(call.method().getAnnotation(Route.class))
                 .value()
                 .startsWith("GET ")) {
-            return call.on(node);
+            return Glance.at(() -> call.on(node));
         }
         try {
             TlsMaterial tls = TlsMaterial.load(OperatorContext.read(person.context()).identity());

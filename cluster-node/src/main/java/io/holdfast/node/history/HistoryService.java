@@ -20,7 +20,6 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Site;
-import java.lang.ref.SoftReference;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -48,6 +47,9 @@ public final class HistoryService implements HistoryApi {
 
     private static final int REMEMBERED_DAYS = 31;
 
+    /** These take 16 MB; the days of more are read each time. */
+    private static final int REMEMBERED_CLIENTS = 3_000;
+
     private final Site site;
     private final Supplier<ClusterState> record;
     private final Function<Endpoint, CatalogHistory> catalogs;
@@ -55,7 +57,7 @@ public final class HistoryService implements HistoryApi {
     private final Predicate<JobRecord> proven;
     private final Predicate<ClusterState> forgottenProven;
     private final InstantSource clock;
-    private final Map<Long, SoftReference<ReadDay>> remembered = new ConcurrentHashMap<>();
+    private final Map<Long, ReadDay> remembered = new ConcurrentHashMap<>();
 
     private record ReadDay(long digest, List<HistorySum> sums) {}
 
@@ -211,11 +213,12 @@ public final class HistoryService implements HistoryApi {
 
     private List<HistorySum> sums(CatalogHistory database, long day, long digest)
             throws RemoteException {
-        ReadDay known =
-                Optional.ofNullable(remembered.get(day)).map(SoftReference::get).orElse(null);
+        ReadDay known = remembered.get(day);
         if (known == null || known.digest() != digest) {
             known = new ReadDay(digest, database.sums(day));
-            remembered.put(day, new SoftReference<>(known));
+            if (known.sums().size() <= REMEMBERED_CLIENTS) {
+                remembered.put(day, known);
+            }
         }
         return known.sums();
     }

@@ -169,7 +169,7 @@ public final class NodeService implements CoreApi {
 
     @Override
     public StatusView status() {
-        site.tempo().stir();
+        serving.wake();
         return status.status();
     }
 
@@ -333,7 +333,7 @@ public final class NodeService implements CoreApi {
 
     @Override
     public PreflightView failoverPreflight() {
-        site.tempo().stir();
+        serving.wake();
         return site.preflight().alsoSeen(status.deadHere());
     }
 

@@ -2,6 +2,7 @@ package io.holdfast.node.service;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.Glance;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.record.Acknowledgements;
@@ -47,9 +48,16 @@ public final class Serving {
         return Caller.current().map(Caller::forwardedBy).isPresent();
     }
 
+    /** Somebody reads, and may act next. */
+    void wake() {
+        if (!Glance.isCurrent()) {
+            site.tempo().stir();
+        }
+    }
+
     /** The leader of the active site, when that is another node which may be asked for us. */
     private Optional<NodeApi> leader() {
-        site.tempo().stir();
+        wake();
         if (site.serves() || isSentOn()) {
             return Optional.empty();
         }
