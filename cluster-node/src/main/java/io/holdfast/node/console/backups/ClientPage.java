@@ -1,6 +1,5 @@
 package io.holdfast.node.console.backups;
 
-import java.util.Objects;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.HistoryApi;
@@ -20,9 +19,9 @@ import io.holdfast.standard.Resource;
 import java.time.LocalDate;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
  * One client.
