@@ -1,6 +1,5 @@
 package io.holdfast.node.server;
 
-import io.holdfast.node.service.DisasterService;
 import io.holdfast.agent.AlarmKeeper;
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.epoch.EpochGuard;
@@ -50,6 +49,7 @@ import io.holdfast.node.rest.TlsIdentity;
 import io.holdfast.node.service.AlertService;
 import io.holdfast.node.service.Attention;
 import io.holdfast.node.service.Certificates;
+import io.holdfast.node.service.DisasterService;
 import io.holdfast.node.service.FindService;
 import io.holdfast.node.service.IndexCare;
 import io.holdfast.node.service.Invitations;
