@@ -103,7 +103,9 @@ final class JournalSection extends Section {
     }
 
     private void chain(String action, AuditRecord note, long now) {
-        Deed deed = new Deed(note.who(), action, note.subject(), Deed.Result.DONE, note.what());
+        // The id of a lineage tells an auditor nothing.
+boolean ofLineage = all.site.epochs.stream().anyMatch(e -> e.change().lineage().toString().equals(note.subject()));
+Deed deed = new Deed(note.who(), action, ofLineage ? "" : note.subject(), Deed.Result.DONE, note.what());
         chain = chain.with(deed, note.timeMicros(), now, all.site.epoch);
     }
 
@@ -116,7 +118,7 @@ final class JournalSection extends Section {
         }
         if (chain.size() == 0) {
             for (AuditRecord earlier :
-                    audit.values().skip(Math.max(0, audit.size() - AuditEntry.PART)).toList()) {
+                    audit.values().skip(Math.max(0, audit.size() - AuditEntry.PART)).distinct().toList()) {
                 chain("earlier note", earlier, now);
             }
         }
