@@ -165,7 +165,11 @@ final class Deeds {
     static Deed thrown(Deed asked, RuntimeException thrown) {
         return switch (thrown) {
             case ApiException e ->
-                    asked.ended(result(e), OneLine.of(harmless(e.getMessage()).replaceFirst("\\.$", ""), 2 * MOST_VALUE));
+                    asked.ended(
+                            result(e),
+                            OneLine.of(
+                                    harmless(e.getMessage()).replaceFirst("\\.$", ""),
+                                    2 * MOST_VALUE));
             case FormatException e ->
                     asked.ended(
                             Deed.Result.REFUSED, "malformed; expected " + harmless(e.expected()));

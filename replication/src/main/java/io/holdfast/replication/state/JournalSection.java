@@ -104,8 +104,16 @@ final class JournalSection extends Section {
 
     private void chain(String action, AuditRecord note, long now) {
         // The id of a lineage tells an auditor nothing.
-boolean ofLineage = all.site.epochs.stream().anyMatch(e -> e.change().lineage().toString().equals(note.subject()));
-Deed deed = new Deed(note.who(), action, ofLineage ? "" : note.subject(), Deed.Result.DONE, note.what());
+        boolean ofLineage =
+                all.site.epochs.stream()
+                        .anyMatch(e -> e.change().lineage().toString().equals(note.subject()));
+        Deed deed =
+                new Deed(
+                        note.who(),
+                        action,
+                        ofLineage ? "" : note.subject(),
+                        Deed.Result.DONE,
+                        note.what());
         chain = chain.with(deed, note.timeMicros(), now, all.site.epoch);
     }
 
@@ -118,7 +126,10 @@ Deed deed = new Deed(note.who(), action, ofLineage ? "" : note.subject(), Deed.R
         }
         if (chain.size() == 0) {
             for (AuditRecord earlier :
-                    audit.values().skip(Math.max(0, audit.size() - AuditEntry.PART)).distinct().toList()) {
+                    audit.values()
+                            .skip(Math.max(0, audit.size() - AuditEntry.PART))
+                            .distinct()
+                            .toList()) {
                 chain("earlier note", earlier, now);
             }
         }
