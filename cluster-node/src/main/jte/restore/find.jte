@@ -14,7 +14,7 @@
       @template.restore.client("Only in client", "client", model.client(), model.clients().offered())
       <button class="btn primary">Find</button>
     </form>
-    <p class="note space" id="how">A part of a name, or a pattern like *.xlsx. Each client that is searched learns what you look for.</p>
+    <p class="note space" id="how">A part of a name, or *.xlsx. Each client searched learns what you look for.</p>
     <p class="note gap">Or take a whole client: @for(String name : model.clients().names(8))<a href="${Links.to("/restore", "client", name)}">${name}</a>, @endfor<a href="/clients">all ${Words.count(model.clients().all().size())}</a></p>
   @endif
   @template.kit.error(model.error())

@@ -9,10 +9,12 @@ import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
+import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Locale;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -164,7 +166,7 @@ public final class FilesMethod implements Method {
             if (what.getDryRun()) {
                 RestorePreview.Result seen =
                         new RestorePreview(spec, restore.key(), storage, monitor).run();
-                return withCautions(outcome(seen), what, seen.privileged(), seen.detour());
+                return withCautions(outcome(seen, target), what, seen.privileged(), seen.detour());
             }
             RestoreJob.Result done = new RestoreJob(spec, restore.key(), storage, monitor).run();
             return withCautions(outcome(done), what, done.privileged(), done.detour());
@@ -217,11 +219,23 @@ public final class FilesMethod implements Method {
         return outcome;
     }
 
-    private static Outcome.Builder outcome(RestorePreview.Result result) {
+    /** A sentence about the disk that a target is on, or would be made on; empty when that is unknown. */
+    private static String room(String target) {
+        for (File at = new File(target); at != null; at = at.getParentFile()) {
+            if (at.getTotalSpace() > 0) {
+                return String.format(
+                        Locale.ROOT, ". %,d bytes are free there", at.getUsableSpace());
+            }
+        }
+        return "";
+    }
+
+    private static Outcome.Builder outcome(RestorePreview.Result result, String target) {
         return Outcome.newBuilder()
                 .setState(result.errors() > 0 ? Outcome.State.FAILED : Outcome.State.COMPLETED)
                 .setMessage(
                         result.text()
+                                + room(target)
                                 + (result.errors() > 0
                                         ? ". " + result.errors() + " could not; the log names each"
                                         : ""))

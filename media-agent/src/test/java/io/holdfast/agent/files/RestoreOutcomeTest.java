@@ -84,6 +84,12 @@ class RestoreOutcomeTest {
     }
 
     @Test
+    void aDryRunTellsTheRoomOfAFolderThatIsNotThereYet() throws Exception {
+        assertThat(message(dir.resolve("new/er"), RestoreOrder.newBuilder().setDryRun(true)))
+                .matches(".*Nothing was written\\. [0-9,]+ bytes are free there");
+    }
+
+    @Test
     void aTargetBehindASymlinkIsNamed() throws Exception {
         assumeTrue(Posix.isRoot());
         Path outside = Files.createDirectory(dir.resolve("outside"));

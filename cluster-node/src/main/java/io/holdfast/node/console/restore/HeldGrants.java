@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,9 @@ final class HeldGrants {
                     .expireAfterWrite(Duration.ofMinutes(30))
                     .<Key, String>build()
                     .asMap();
+
+    /** Passphrases and passwords are tried in one queue: guesses here must not keep people from signing in. */
+    private final Semaphore tries = new Semaphore(2);
 
     boolean has(Visit visit, PieceView piece, String reader) {
         return held.containsKey(new Key(visit.name(), piece.piece(), reader));
@@ -55,12 +59,23 @@ final class HeldGrants {
                     reader + " has no key for the backups of " + piece.clientName() + ".",
                     "Type the cluster's passphrase.");
         }
-        grant =
-                needed.get()
-                        .make(
-                                visit.field("passphrase").toCharArray(),
-                                TlsMaterial.load(
-                                        OperatorContext.read(visit.person().context()).identity()));
+        if (!tries.tryAcquire()) {
+            throw new ApiException(
+                    ApiException.Kind.UNAVAILABLE,
+                    "This node is trying other passphrases.",
+                    "Type it again in a moment.");
+        }
+        try {
+            grant =
+                    needed.get()
+                            .make(
+                                    visit.field("passphrase").toCharArray(),
+                                    TlsMaterial.load(
+                                            OperatorContext.read(visit.person().context())
+                                                    .identity()));
+        } finally {
+            tries.release();
+        }
         held.put(key, grant);
         return grant;
     }

@@ -3,6 +3,7 @@ package io.holdfast.node.console.restore;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.console.Words;
+import io.holdfast.standard.Overwrite;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -26,15 +27,17 @@ public record JobStep(
         @Nullable ApiException error) {
     private static final Pattern COUNTED =
             Pattern.compile(
-                    "Would restore # files of # bytes: # new, # in place of what is there; # stay as they are\\. Nothing was written(?:\\. )?(.*)"
+                    "Would restore # files of # bytes: # new, # in place of what is there; # stay as they are\\. Nothing was written(?:\\. # bytes are free there)?(?:\\. )?(.*)"
                             .replace("#", "(\\d{1,3}(?:,\\d{3}){0,5})"));
 
     /**
      * What a dry run has found.
      *
+     * @param free bytes on the target's disk; -1 when unknown
      * @param caution what else its agent says; may be empty
      */
-    public record Counted(long files, long bytes, long replaced, long kept, String caution) {
+    public record Counted(
+            long files, long bytes, long replaced, long kept, long free, String caution) {
         /** The record keeps these numbers in the job's message alone. Empty when an agent words it otherwise. */
         static Optional<Counted> in(String message) {
             return COUNTED.matcher(message)
@@ -46,7 +49,8 @@ public record JobStep(
                                     number(m.group(2)),
                                     number(m.group(4)),
                                     number(m.group(5)),
-                                    m.group(6)));
+                                    m.group(6) == null ? -1 : number(m.group(6)),
+                                    m.group(7)));
         }
 
         private static long number(String digits) {
@@ -74,6 +78,24 @@ public record JobStep(
         return counted().map(c -> c.replaced > 0).orElse(plan.overwrite().replaces());
     }
 
+    /**
+     * What the person has agreed to. Where the review has said that nothing is overwritten, nothing is, whatever has come since.
+     *
+     * @param confirmed whether the cluster's name was typed
+     * @throws ApiException USAGE when that is needed and missing
+     */
+    RestorePlan agreed(boolean confirmed) {
+        if (replaces() && !confirmed) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "This restore overwrites files.",
+                    "Type the cluster's name to go on.");
+        }
+        return plan.overwrite().replaces() && !replaces()
+                ? new RestorePlan(plan.selection(), plan.client(), plan.target(), Overwrite.NEVER)
+                : plan;
+    }
+
     /** The state in a sentence. */
     public String title() {
         String to = " to " + job.clientName();
@@ -93,7 +115,10 @@ public record JobStep(
             return counted()
                     .filter(c -> c.replaced > 0)
                     .map(c -> "This would overwrite " + Words.count(c.replaced, "file"))
-                    .orElse("Ready to restore");
+                    .orElse(
+                            counted().filter(c -> c.free >= 0 && c.free < c.bytes).isPresent()
+                                    ? "There may not be enough room"
+                                    : "Ready to restore");
         }
         return "Restored "
                 + Words.count(job.progress().files(), "file")

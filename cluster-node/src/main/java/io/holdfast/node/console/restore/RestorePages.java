@@ -95,7 +95,14 @@ class RestorePages {
         try {
             return visit.go(
                     Links.to(
-                            begin(visit, tried.plan(), false, tried.next()),
+                            begin(
+                                    visit,
+                                    tried.agreed(
+                                            visit.field("confirm")
+                                                    .strip()
+                                                    .equals(visit.place().cluster())),
+                                    false,
+                                    tried.next()),
                             "bytes",
                             tried.counted().map(JobStep.Counted::bytes).orElse(null)));
         } catch (ApiException e) {
@@ -130,10 +137,10 @@ class RestorePages {
     private JobStep step(Visit visit, UUID id, UUID next, @Nullable ApiException error) {
         JobView job = visit.api().job(id);
         UUID read = job.piece();
-        if (read == null || !job.kind().equals("restore")) {
+        if (read == null || job.identifiers().isEmpty() || !job.kind().equals("restore")) {
             throw new ApiException(
                     ApiException.Kind.NOT_FOUND,
-                    "Job " + id + " is no restore.",
+                    "Job " + id + " is no restore of a client of yours.",
                     "See it under Jobs.");
         }
         PieceView piece =

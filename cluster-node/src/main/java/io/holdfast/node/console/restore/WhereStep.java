@@ -39,7 +39,7 @@ public record WhereStep(
         String own = selection.piece().client().toString();
         Selection home = selection.inPlace();
         return switch (place) {
-            case "beside" -> new RestorePlan(selection, own, target, Overwrite.REFUSE);
+            case "beside" -> new RestorePlan(home, own, target, Overwrite.REFUSE);
             case "replace" -> new RestorePlan(home, own, home.folder(), Overwrite.ALWAYS);
             case "missing" -> new RestorePlan(home, own, home.folder(), Overwrite.NEVER);
             case String other when other.equals("other") && !client.isEmpty() ->
