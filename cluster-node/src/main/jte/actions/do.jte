@@ -20,9 +20,9 @@
     @if(form == null)@template.kit.cli(run.line())@endif
     @for(var part : outcome.parts())
       @if(part.toPaste())<div class="paste">@template.kit.cli(part.text())</div>
-      @elseif(form != null)<div class="notice said ${outcome.state().tone()}" role="alert">${part.text()}</div>
+      @elseif(form != null)<div class="notice said ${outcome.state().tone()} ${part.text().contains("  ") ? "mono" : ""}" role="alert">${part.text()}</div>
       @elseif(outcome.parts().size() > 1)<p class="said">${part.text()}</p>
-      @else<pre class="log printed" tabindex="0" role="region" aria-label="Output">${part.text()}</pre>@endif
+      @else<pre class="log printed ${part.isTable() ? "columns" : "said"}" tabindex="0" role="region" aria-label="Output">${part.text()}</pre>@endif
     @endfor
     @if(running && outcome.parts().isEmpty())<p class="soft">It has said nothing yet.</p>@endif
     @if(run.isCut())<p class="warn">It has written more than the console keeps: the end is missing. Ask for less, or run it in a shell.</p>@endif
@@ -46,6 +46,7 @@
 @elseif(form != null)
   <form class="stack narrow" id="command" method="post" action="${path}"><input type="hidden" name="back" value="${model.back()}">
     @template.actions.fields(visit = visit, form = form, unfolded = model.wantsSecret(), buttons = @`
+      @if(model.lostSecret())<p class="warn">No passphrase or password is kept: type it again.</p>@endif
       @if(confirming)
         <input type="hidden" name="confirms" value="${outcome.run().id()}">
         <div class="confirm"><label for="confirm">Type the cluster's name, <b>${visit.place().cluster()}</b>, to go on</label>

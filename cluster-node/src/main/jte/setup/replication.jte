@@ -27,7 +27,7 @@
   </div></div>
   <p class="note row space">Try: @for(var example : model.examples().entrySet())<a href="${Links.to("/replication", "identifier", example.getValue())}">${example.getKey()}</a> @endfor</p>
 </section>
-<section class="block" id="rows" data-live aria-labelledby="rows-title"><header><h2 id="rows-title">Rows</h2><span class="soft">Clients need none: ${Words.count(model.standIns())} with a DR address of their own, ${Words.count(model.suspended())} without</span></header>
+<section class="block" id="rows" data-live aria-labelledby="rows-title"><header><h2 id="rows-title">Rows</h2><span class="soft">${Words.count(model.standIns(), "client")} with a DR address in the place of a row; ${Words.count(model.suspended())} without, suspended at DR</span></header>
   @if(rows.all() == 0)
     <div class="empty">@template.kit.i("replication")<h3>No rows</h3><p>${twoSites ? "At DR nothing could be dialled." : "They are written when the DR site is added."}</p>@if(!twoSites)@template.actions.link(visit, "site add", "Add the site", "dr", "btn")@endif</div>
   @else

@@ -2,6 +2,7 @@ package io.holdfast.node.cli;
 
 import io.holdfast.node.recordfile.Kind;
 import io.holdfast.standard.Permission;
+import io.holdfast.standard.Rights;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -89,7 +90,14 @@ public final class Offer {
 
     /** Without which it is of no use to a person. */
     public Permission permission() {
-        return Permission.valueOf(cells.get(1));
+        return Permission.valueOf(cells.get(1).replace(" all", ""));
+    }
+
+    /** Whether it is of use to who has these rights. */
+    public boolean isFor(Rights rights) {
+        return cells.get(1).endsWith(" all")
+                ? rights.may(permission())
+                : rights.maySomewhere(permission());
     }
 
     /** {@code Add a client}. */

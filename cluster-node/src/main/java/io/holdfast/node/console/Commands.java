@@ -46,9 +46,7 @@ public final class Commands {
 
     /** Whether the command with these words is offered to the person. The gate still decides each of its calls. */
     public static boolean may(Visit visit, String words) {
-        return Offer.find(words)
-                .filter(o -> visit.rights().maySomewhere(o.permission()))
-                .isPresent();
+        return Offer.find(words).filter(o -> o.isFor(visit.rights())).isPresent();
     }
 
     /** The same, or it throws the refusal. */
@@ -124,6 +122,10 @@ public final class Commands {
                             + " of them yours; nothing was done.",
                     "Wait for one, or stop one under All commands.");
         }
+        runs.removeIf(asked ->
+                asked.isOf(person)
+                        && asked.state() == Run.State.UNCONFIRMED
+                        && asked.offer().equals(invocation.offer())); // it has its answer
         makeRoom(person);
         Run run = new Run(person, invocation);
         runs.add(run);

@@ -1,6 +1,7 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.standard.Permission;
+import io.holdfast.standard.Rights;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -88,6 +89,14 @@ class OfferTest {
                 }
             }
         }
+    }
+
+    @Test
+    void whatIsAboutTheWholeClusterIsNotOfferedWithinAScope() {
+        Rights rights = Rights.parse("backup-operator:group=web");
+        assertThat(Offer.all().stream().filter(o -> o.isFor(rights)).map(Offer::words))
+                .contains("backup", "client add", "jobs")
+                .doesNotContain("gc status", "policy set", "restore");
     }
 
     @Test

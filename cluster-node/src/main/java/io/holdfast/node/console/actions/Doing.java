@@ -36,7 +36,15 @@ public record Doing(
 
     /** Whether the command has spoken of a field that may be folded away. */
     public boolean wantsSecret() {
-        return outcome != null && outcome.run().notes().matches("(?is).*pass(phrase|word).*");
+        return lostSecret()
+                || (outcome != null && outcome.run().notes().matches("(?is).*pass(phrase|word).*"));
+    }
+
+    /** Whether its run was given a secret, which the form does not have any more. */
+    public boolean lostSecret() {
+        String line = outcome == null ? "" : outcome.run().line();
+        return offer.inputs().stream()
+                .anyMatch(i -> i.form() == Input.Form.SECRET && line.contains(i.option()));
     }
 
     /** Whether its run stands so. */

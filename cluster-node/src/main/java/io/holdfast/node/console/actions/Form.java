@@ -120,21 +120,14 @@ public record Form(Offer offer, List<Field> fields, String line, boolean choosin
 
     /** The resources of a type, by name; none where the visitor may not see them. */
     public static List<ResourceView> resources(Visit visit, String type) {
-        try {
-            return visit.recent(
-                            "sorted resources " + type,
-                            Duration.ofSeconds(1),
-                            api ->
-                                    api.resources(type).stream()
-                                            .sorted(Comparator.comparing(ResourceView::name))
-                                            .toList())
-                    .value();
-        } catch (ApiException e) {
-            if (e.isForbidden()) {
-                return List.of();
-            }
-            throw e;
-        }
+        return visit.recent(
+                        "sorted resources " + type,
+                        Duration.ofSeconds(1),
+                        api ->
+                                api.resources(type).stream()
+                                        .sorted(Comparator.comparing(ResourceView::name))
+                                        .toList())
+                .value();
     }
 
     /** What a resource has, by the keys of a form. */

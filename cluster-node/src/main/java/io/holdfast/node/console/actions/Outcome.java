@@ -18,7 +18,12 @@ public record Outcome(Run run, Run.State state, List<Part> parts, boolean shorte
             Pattern.compile("(?m)(?<=:\n\n)  ((?:echo '|f=\\$\\(mktemp\\)).*)$");
 
     /** Some lines of text, or one line to paste. */
-    public record Part(String text, boolean toPaste) {}
+    public record Part(String text, boolean toPaste) {
+        /** Whether it begins with the heading of a table, whose rows must not be broken. */
+        public boolean isTable() {
+            return text.lines().limit(1).anyMatch(line -> line.matches("[A-Z ]+"));
+        }
+    }
 
     static Outcome of(Run run) {
         Run.State state = run.state(); // first: the output of one that has ended is whole

@@ -116,6 +116,10 @@ public record PolicyDraft(
             return new PolicyDraft(
                     stored.name(), clients, was, changes, map, refused, expiring, says);
         } catch (ApiException e) {
+            if (e.isForbidden()) {
+                return new PolicyDraft(
+                        stored.name(), clients, was, changes, map, e.getMessage(), 0, List.of());
+            }
             return new PolicyDraft(
                     stored.name(),
                     clients,
