@@ -177,6 +177,36 @@ class LayeringTest {
     }
 
     @Test
+    void aCommandThatAsksAClusterNamesNothingOfItsMachine() {
+        Set<String> machine =
+                Set.of(
+                        "Path#of",
+                        "Paths#get",
+                        "File#<init>",
+                        "System#in",
+                        "System#getenv",
+                        "System#console",
+                        "System#exit",
+                        "ProcessBuilder#<init>");
+        noClasses()
+                .that()
+                .areAssignableTo("io.holdfast.node.cli.ApiCommand")
+                .and() // the console always gives the first a file, and does not offer the second
+                .haveNameNotMatching(".*\\.(Apply|Readmit)Command")
+                .should()
+                .accessTargetWhere(
+                        DescribedPredicate.describe(
+                                "it is one of " + machine,
+                                access ->
+                                        machine.contains(
+                                                access.getTargetOwner().getSimpleName()
+                                                        + "#"
+                                                        + access.getName())))
+                .because("the console runs it inside a node, for people who must not read that")
+                .check(product);
+    }
+
+    @Test
     void theStandardNeedsTheJdkAlone() {
         onlyNeeds("standard", "java..", "org.jspecify..")
                 .because("another vendor must be able to take the standard without our libraries")

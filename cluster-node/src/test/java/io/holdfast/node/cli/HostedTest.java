@@ -1,21 +1,8 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.agent.pki.Credentials;
-import io.holdfast.agent.tls.TlsMaterial;
-import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.init.ClusterFiles;
-import io.holdfast.node.init.Keepsakes;
-import io.holdfast.node.init.OperatorContext;
-import io.holdfast.node.init.OperatorFolder;
-import io.holdfast.node.init.SeedFile;
-import io.holdfast.node.rest.FakeNodeApi;
-import io.holdfast.node.rest.RestServer;
-import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -26,60 +13,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.FileSystem;
-
 /** Commands for a visitor, with a folder in memory, over real TLS against a fake node. */
 @Tag("slow")
 class HostedTest {
-    private static final String PASSPHRASE = "correct horse";
-    private static final FakeNodeApi NODE = new FakeNodeApi("l1", "ACTIVE", true);
-    private static final FileSystem MEMORY = OperatorFolder.inMemory(1 << 20);
     @TempDir static Path temp;
-    private static RestServer server;
-    private static Path context;
+    private static HostedNode node;
 
     private record Result(int code, String text, boolean unconfirmed) {}
 
     @BeforeAll
     static void start() throws IOException {
-        Path cluster = temp.resolve("cluster");
-        Path passphrase = Files.writeString(temp.resolve("passphrase"), PASSPHRASE);
-        PrintWriter nowhere = new PrintWriter(new StringWriter());
-        assertThat(
-                        HoldfastCommand.run(
-                                nowhere,
-                                nowhere,
-                                "init",
-                                cluster.toString(),
-                                "--name=acme",
-                                "--passphrase-file=" + passphrase))
-                .isZero();
-        server =
-                RestServer.start(
-                        "127.0.0.1",
-                        0,
-                        TlsMaterial.load(cluster.resolve("nodes/l1/identity")),
-                        NODE);
-        SeedFile.read(cluster.resolve("resources.json"))
-                .forEach(r -> NODE.resources.add(ResourceView.of(r, 1)));
-        OperatorContext first = OperatorContext.read(ClusterFiles.context(cluster));
-        TlsMaterial tls = TlsMaterial.load(first.identity());
-        context =
-                OperatorFolder.fill(
-                        MEMORY.getPath("/ada"),
-                        "acme",
-                        List.of(
-                                new OperatorContext.Node(
-                                        "l1", Site.LOCAL, Endpoint.of("127.0.0.1", server.port()))),
-                        first.operator(),
-                        new Credentials(tls.root(), tls.chain(), tls.key()),
-                        Keepsakes.issuer(cluster).withShares(first.identity()));
+        node = new HostedNode(temp);
     }
 
     @AfterAll
     static void stop() throws IOException {
-        server.close();
-        MEMORY.close();
+        node.close();
     }
 
     private static Result run(String words, Map<String, String> values) throws IOException {
@@ -91,7 +40,9 @@ class HostedTest {
         StringWriter text = new StringWriter();
         try (Hosted hosted =
                 new Hosted(
-                        new Invocation(Offer.find(words).orElseThrow(), values), context, typed)) {
+                        new Invocation(Offer.find(words).orElseThrow(), values),
+                        node.context,
+                        typed)) {
             int code = hosted.run(new PrintWriter(text), new PrintWriter(text), false);
             return new Result(code, text.toString(), hosted.isUnconfirmed());
         }
@@ -146,7 +97,7 @@ class HostedTest {
                                                 temp.resolve("passphrase").toString()))
                                 .text())
                 .contains("does not open");
-        assertThat(run("key check", Map.of("passphrase-file", PASSPHRASE)).text())
+        assertThat(run("key check", Map.of("passphrase-file", HostedNode.PASSPHRASE)).text())
                 .contains("opens every key");
         assertThat(run("key check", Map.of()).text()).contains("Fill in its field");
         assertThat(
