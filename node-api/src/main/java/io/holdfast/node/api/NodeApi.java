@@ -15,4 +15,11 @@ package io.holdfast.node.api;
  * <p>It is put together from parts, each served by a class of its own: see {@link Apis}.
  */
 public interface NodeApi
-        extends CoreApi, DisasterApi, FindApi, ApprovalApi, AuditApi, HistoryApi, JobSearchApi, PeopleApi {}
+        extends CoreApi,
+                DisasterApi,
+                FindApi,
+                ApprovalApi,
+                AuditApi,
+                HistoryApi,
+                JobSearchApi,
+                PeopleApi {}
