@@ -1,5 +1,6 @@
 package io.holdfast.node.access;
 
+import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.ClientView;
@@ -48,13 +49,9 @@ final class Rules {
     /** Sums cannot be narrowed afterwards: the first two are made of the caller's clients alone. */
     private void history() {
         somewhere(VIEW, "history", (reach, call) -> call.on(reach.api()));
-        somewhere(VIEW, "searchJobs", (reach, call) -> call.on(reach.api()));
+        judged(VIEW, "searchJobs", JobSearchApi.Search.class, Shown::found);
         whole(VIEW, "storeForecasts");
-        scoped(
-                VIEW,
-                "jobCourse",
-                UUID.class,
-                (r, id) -> r.forClient(r.api().jobCourse(id).job().clientName()).jobCourse(id));
+        judged(VIEW, "jobCourse", UUID.class, Shown::course);
     }
 
     private void sites() {

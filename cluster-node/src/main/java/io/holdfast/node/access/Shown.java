@@ -1,5 +1,6 @@
 package io.holdfast.node.access;
 
+import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.NodeApi;
@@ -50,7 +51,7 @@ final class Shown {
         Reach changes = reach.to(Permission.CLIENTS);
         Optional<ResourceView> whole = Optional.of(view);
         return switch (resource.type()) {
-            case GROUP, SCHEDULE, POLICY, DEVICE, CATALOG -> whole;
+            case GROUP, SCHEDULE, POLICY, DEVICE, CATALOG, CONTACT -> whole;
             case REPLICATION, REHEARSAL, REVOCATION, OPERATOR -> whole.filter(_ -> reach.isAll());
             // Who changes a client writes its secrets back as they were.
             case CLIENT ->
@@ -68,7 +69,8 @@ final class Shown {
                     whole.filter(_ ->
                             rights.may(Permission.AUDIT)
                                     || Writes.isOwnInvitation(changes, resource));
-            default -> Optional.empty();
+            case SIGN_ON -> whole.filter(_ -> rights.may(Permission.AUDIT));
+default -> Optional.empty();
         };
     }
 
@@ -264,12 +266,28 @@ final class Shown {
                                 "identifiers",
                                 List.of(),
                                 "message",
-                                job.message().isEmpty()
-                                        ? ""
-                                        : "Why is shown to those who may restore"));
+                                withheld(job.message())));
     }
 
-    /** A copy of a record with other values in some fields; views have dozens. */
+    static JobSearchApi.Found found(Reach reach, JobSearchApi.Search search) {
+JobSearchApi.Found found = reach.api().searchJobs(search);
+return with(found, Map.of("rows", found.rows().stream().map(row -> row(reach, row)).toList()));
+}
+
+static JobSearchApi.Course course(Reach reach, UUID id) {
+JobSearchApi.Course course = reach.api().jobCourse(id);
+if (!reach.has(course.job().clientName())) { throw reach.refusal("see job " + id); }
+return with(course, Map.of("job", row(reach, course.job())));
+}
+
+private static JobSearchApi.Row row(Reach reach, JobSearchApi.Row row) {
+return row.kind().equals("backup") || reach.to(Permission.RESTORE).has(row.clientName()) ? row : with(row, Map.of("message", withheld(row.message())));
+}
+
+/** What a restore says names its files. */
+private static String withheld(String message) { return message.isEmpty() ? "" : "Its message is shown to those who may restore"; }
+
+/** A copy of a record with other values in some fields; views have dozens. */
     @SuppressWarnings("unchecked") // made by the constructor of its own class
     private static <R extends Record> R with(R record, Map<String, Object> changed) {
         RecordComponent[] fields = record.getClass().getRecordComponents();

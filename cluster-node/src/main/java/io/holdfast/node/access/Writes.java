@@ -103,7 +103,7 @@ final class Writes {
                         switch (resource.type()) {
                             case CLIENT, INVITATION -> Permission.CLIENTS;
                             case GROUP, SCHEDULE, POLICY -> Permission.PLAN;
-                            case REPLICATION -> Permission.MOVE;
+                            case REPLICATION, CONTACT -> Permission.MOVE;
                             default -> Permission.ADMINISTER;
                         });
         if (resource.type() == Resource.Type.INVITATION) {

@@ -95,11 +95,12 @@ class RightsTableTest {
     }
 
     private boolean passes(Apis.Call call, String rights) {
-        // The gate itself asks whose piece or job it is, so these two have passed when they are
+        // The gate itself asks whose piece or job it is, so these have passed when they are
         // answered.
         NodeApi behind =
                 Apis.answering(inner -> {
-                    if (inner.name().equals(call.name()) && !inner.name().matches("piece|job")) {
+                    if (inner.name().equals("jobCourse")) { return Scene.RESTORE; }
+if (inner.name().equals(call.name()) && !inner.name().matches("piece|job")) {
                         throw new Passed();
                     }
                     return inner.on(scene.fake);

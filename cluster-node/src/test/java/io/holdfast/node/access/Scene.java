@@ -1,5 +1,6 @@
 package io.holdfast.node.access;
 
+import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.agent.tls.Revocations;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
@@ -38,7 +39,9 @@ final class Scene implements Desk {
     static final UUID WWW = FakeNodeApi.CLIENT;
     static final UUID HOLD = new UUID(9, 9);
 
-    final TestCluster cluster = TestCluster.create();
+    static final JobSearchApi.Course RESTORE = new JobSearchApi.Course(new JobSearchApi.Row(FakeNodeApi.JOB, "restore", "", "www", "failed", FakeNodeApi.NOON, "a/b exists", 0, null, null), 1, List.of());
+
+final TestCluster cluster = TestCluster.create();
     final FakeNodeApi fake = new FakeNodeApi("l1", "ACTIVE", true);
     final List<String> reached = new ArrayList<>();
     final List<Deed> deeds = new ArrayList<>();
@@ -85,7 +88,7 @@ final class Scene implements Desk {
         fake.resources.clear();
         state().resources()
                 .forEach(r -> fake.resources.add(ResourceView.of(r.resource(), r.version())));
-        Object answer = call.on(fake);
+        Object answer = call.name().equals("jobCourse") ? RESTORE : call.on(fake);
         if (!call.route().startsWith("GET")) {
             reached.add(call.name() + " by " + Caller.current().orElseThrow().id());
         }

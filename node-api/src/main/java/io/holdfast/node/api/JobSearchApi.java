@@ -21,7 +21,7 @@ public interface JobSearchApi {
     /**
      * Which jobs. What is absent narrows nothing.
      *
-     * @param text a part of the client's name, the job's id or its message, in any case
+     * @param text a part of the client's name, the job's id or a backup's message, in any case
      * @param client a name or id
      * @param kind {@code backup} or {@code restore}
      * @param outcome as in {@link Row}
