@@ -1,10 +1,10 @@
 package io.holdfast.node.access;
 
-import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.FindApi;
+import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.ReconcileView;

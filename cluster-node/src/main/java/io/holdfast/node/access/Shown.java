@@ -1,7 +1,7 @@
 package io.holdfast.node.access;
 
-import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PieceView;
@@ -70,7 +70,7 @@ final class Shown {
                             rights.may(Permission.AUDIT)
                                     || Writes.isOwnInvitation(changes, resource));
             case SIGN_ON -> whole.filter(_ -> rights.may(Permission.AUDIT));
-default -> Optional.empty();
+            default -> Optional.empty();
         };
     }
 
@@ -270,24 +270,31 @@ default -> Optional.empty();
     }
 
     static JobSearchApi.Found found(Reach reach, JobSearchApi.Search search) {
-JobSearchApi.Found found = reach.api().searchJobs(search);
-return with(found, Map.of("rows", found.rows().stream().map(row -> row(reach, row)).toList()));
-}
+        JobSearchApi.Found found = reach.api().searchJobs(search);
+        return with(
+                found, Map.of("rows", found.rows().stream().map(row -> row(reach, row)).toList()));
+    }
 
-static JobSearchApi.Course course(Reach reach, UUID id) {
-JobSearchApi.Course course = reach.api().jobCourse(id);
-if (!reach.has(course.job().clientName())) { throw reach.refusal("see job " + id); }
-return with(course, Map.of("job", row(reach, course.job())));
-}
+    static JobSearchApi.Course course(Reach reach, UUID id) {
+        JobSearchApi.Course course = reach.api().jobCourse(id);
+        if (!reach.has(course.job().clientName())) {
+            throw reach.refusal("see job " + id);
+        }
+        return with(course, Map.of("job", row(reach, course.job())));
+    }
 
-private static JobSearchApi.Row row(Reach reach, JobSearchApi.Row row) {
-return row.kind().equals("backup") || reach.to(Permission.RESTORE).has(row.clientName()) ? row : with(row, Map.of("message", withheld(row.message())));
-}
+    private static JobSearchApi.Row row(Reach reach, JobSearchApi.Row row) {
+        return row.kind().equals("backup") || reach.to(Permission.RESTORE).has(row.clientName())
+                ? row
+                : with(row, Map.of("message", withheld(row.message())));
+    }
 
-/** What a restore says names its files. */
-private static String withheld(String message) { return message.isEmpty() ? "" : "Its message is shown to those who may restore"; }
+    /** What a restore says names its files. */
+    private static String withheld(String message) {
+        return message.isEmpty() ? "" : "Its message is shown to those who may restore";
+    }
 
-/** A copy of a record with other values in some fields; views have dozens. */
+    /** A copy of a record with other values in some fields; views have dozens. */
     @SuppressWarnings("unchecked") // made by the constructor of its own class
     private static <R extends Record> R with(R record, Map<String, Object> changed) {
         RecordComponent[] fields = record.getClass().getRecordComponents();

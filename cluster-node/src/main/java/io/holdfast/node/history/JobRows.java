@@ -119,7 +119,13 @@ public final class JobRows {
                         && (search.kind() == null || search.kind().equals(job.kind()))
                         && seen.computeIfAbsent(job.client(), visible::test)
                         && (text.isEmpty()
-                                || (name(job) + " " + job.id() + " " + (job.kind().equals("backup") ? job.message() : ""))
+                                || (name(job)
+                                                + " "
+                                                + job.id()
+                                                + " "
+                                                + (job.kind().equals("backup")
+                                                        ? job.message()
+                                                        : ""))
                                         .toLowerCase(Locale.ROOT)
                                         .contains(text));
     }

@@ -99,7 +99,9 @@ class GateTest {
         assertThat(ApiJson.print(List.of(officer.resources(null), officer.job(FakeNodeApi.JOB))))
                 .contains("www", "left out: 1")
                 .doesNotContain("c2VjcmV0", "slot.", "a/b");
-        NodeApi other = as(ALL_BUT); assertThat(officer.jobCourse(FakeNodeApi.JOB).job().message()).doesNotContain("a/b"); assertThat(other.jobCourse(FakeNodeApi.JOB)).isEqualTo(Scene.RESTORE);
+        NodeApi other = as(ALL_BUT);
+        assertThat(officer.jobCourse(FakeNodeApi.JOB).job().message()).doesNotContain("a/b");
+        assertThat(other.jobCourse(FakeNodeApi.JOB)).isEqualTo(Scene.RESTORE);
         assertThat(ApiJson.print(List.of(other.resources(null), other.job(FakeNodeApi.JOB))))
                 .containsOnlyOnce("c2VjcmV0")
                 .contains("slot.", "a/b");

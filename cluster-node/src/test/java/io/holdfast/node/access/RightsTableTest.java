@@ -99,8 +99,10 @@ class RightsTableTest {
         // answered.
         NodeApi behind =
                 Apis.answering(inner -> {
-                    if (inner.name().equals("jobCourse")) { return Scene.RESTORE; }
-if (inner.name().equals(call.name()) && !inner.name().matches("piece|job")) {
+                    if (inner.name().equals("jobCourse")) {
+                        return Scene.RESTORE;
+                    }
+                    if (inner.name().equals(call.name()) && !inner.name().matches("piece|job")) {
                         throw new Passed();
                     }
                     return inner.on(scene.fake);

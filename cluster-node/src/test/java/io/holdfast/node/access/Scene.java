@@ -1,10 +1,10 @@
 package io.holdfast.node.access;
 
-import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.agent.tls.Revocations;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.Level;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.ResourceView;
@@ -39,9 +39,23 @@ final class Scene implements Desk {
     static final UUID WWW = FakeNodeApi.CLIENT;
     static final UUID HOLD = new UUID(9, 9);
 
-    static final JobSearchApi.Course RESTORE = new JobSearchApi.Course(new JobSearchApi.Row(FakeNodeApi.JOB, "restore", "", "www", "failed", FakeNodeApi.NOON, "a/b exists", 0, null, null), 1, List.of());
+    static final JobSearchApi.Course RESTORE =
+            new JobSearchApi.Course(
+                    new JobSearchApi.Row(
+                            FakeNodeApi.JOB,
+                            "restore",
+                            "",
+                            "www",
+                            "failed",
+                            FakeNodeApi.NOON,
+                            "a/b exists",
+                            0,
+                            null,
+                            null),
+                    1,
+                    List.of());
 
-final TestCluster cluster = TestCluster.create();
+    final TestCluster cluster = TestCluster.create();
     final FakeNodeApi fake = new FakeNodeApi("l1", "ACTIVE", true);
     final List<String> reached = new ArrayList<>();
     final List<Deed> deeds = new ArrayList<>();
