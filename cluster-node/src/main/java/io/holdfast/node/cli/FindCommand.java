@@ -63,12 +63,14 @@ final class FindCommand extends ApiCommand {
         FindApi.Search search =
                 new FindApi.Search(
                         pattern, false, client, at == null ? null : PointInTime.micros(at), limit);
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(patience);
+        long began = System.nanoTime();
+        long end = began + TimeUnit.SECONDS.toNanos(patience);
         FoundView found = cluster.read(api -> api.find(search));
         try (Output.Progress progress = output.progress()) {
             while (!found.gapsOf(FoundView.Cause.INDEXING).isEmpty() && System.nanoTime() < end) {
                 progress.show(line(found.gapsOf(FoundView.Cause.INDEXING).getFirst()));
-                Thread.sleep(PAUSE);
+                // Ever more seldom: each search takes time from indexing.
+                Thread.sleep(PAUSE.plusNanos((System.nanoTime() - began) / 10));
                 found = cluster.read(api -> api.find(search));
             }
         }

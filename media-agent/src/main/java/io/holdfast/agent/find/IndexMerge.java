@@ -41,6 +41,7 @@ final class IndexMerge {
             new PriorityQueue<>((a, b) -> IndexFile.compare(a.path, b.path));
     private final Deque<Known> known = new ArrayDeque<>();
     private final BitSet kept = new BitSet();
+    private final ReadAhead ahead;
     private long heldBytes;
 
     /** Asked now and then, with the number of paths so far; throws to end the pass. */
@@ -72,22 +73,26 @@ final class IndexMerge {
             @Nullable Folder in,
             long bytes) {}
 
-    private IndexMerge() {}
+    private IndexMerge(ReadAhead ahead) {
+        this.ahead = ahead;
+    }
 
     /**
      * Does one pass.
      *
      * @param alive the pieces of the old index that stay
      * @param added the new ones, by the ids of their PIECE frames
+     * @param ahead what those read from
      */
     static void run(
             IndexFile.Reader old,
             Set<ChunkId> alive,
             Map<ChunkId, PieceReader> added,
+            ReadAhead ahead,
             OutputStream target,
             Check check)
             throws IOException {
-        IndexMerge merge = new IndexMerge();
+        IndexMerge merge = new IndexMerge(ahead);
         Map<ChunkId, Integer> slots = new HashMap<>(old.slots());
         slots.keySet().retainAll(alive);
         slots.values().forEach(merge.kept::set);
@@ -194,6 +199,7 @@ final class IndexMerge {
                 if (like.isPresent()) {
                     same.add(new Known(path, like.getAsInt(), slots));
                 } else {
+                    ahead.want(cursor.piece.iterator(cursor.entry));
                     advance(
                             new Folder(path, cursor.piece.iterator(cursor.entry)),
                             cursor.piece,
@@ -202,6 +208,7 @@ final class IndexMerge {
             }
             slots.or(cursor.slots);
         }
+        ahead.fetch();
         return same;
     }
 

@@ -1,6 +1,7 @@
 package io.holdfast.agent.find;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceReader;
@@ -183,7 +184,7 @@ public final class NameIndex implements AutoCloseable {
                         .toList();
         if (missing.isEmpty()) {
             if (!now.pieces.keySet().containsAll(indexed)) {
-                rewrite(now, Map.of());
+                add(now, List.of(), (_, _) -> {}); // which reads no frame
             }
             return false;
         }
@@ -216,23 +217,25 @@ public final class NameIndex implements AutoCloseable {
         }
     }
 
-    private void add(Wish now, List<ChunkId> pieces, JobStorage session) throws IOException {
+    private void add(Wish now, List<ChunkId> pieces, FrameSource session) throws IOException {
+        ReadAhead ahead = read(old -> new ReadAhead(session, new IndexFile.Reader(old)));
         Map<ChunkId, PieceReader> readers = new LinkedHashMap<>();
         try {
             for (ChunkId piece : pieces) {
                 readers.put(
                         piece,
                         PieceReader.open(
-                                session, header -> header.open(keys), piece, this::requireOpen));
+                                ahead, header -> header.open(keys), piece, this::requireOpen));
             }
-            rewrite(now, readers);
+            rewrite(now, readers, ahead);
         } finally {
             readers.values().forEach(PieceReader::close);
         }
     }
 
     /** Without fsync: what a loss of power leaves of the file does not open, and is made anew. */
-    private void rewrite(Wish now, Map<ChunkId, PieceReader> added) throws IOException {
+    private void rewrite(Wish now, Map<ChunkId, PieceReader> added, ReadAhead ahead)
+            throws IOException {
         Path next = file.resolveSibling(file.getFileName() + ".tmp");
         try {
             try (OutputStream sealed = Files.newOutputStream(next);
@@ -243,6 +246,7 @@ public final class NameIndex implements AutoCloseable {
                                     new IndexFile.Reader(old),
                                     now.pieces.keySet(),
                                     added,
+                                    ahead,
                                     plain,
                                     paths -> requireRoom(next, paths));
                             return next;

@@ -1,6 +1,5 @@
 package io.holdfast.agent.piece;
 
-import io.holdfast.agent.storage.FrameSink;
 import io.holdfast.chunk.ChunkId;
 import java.io.IOException;
 import java.util.BitSet;
@@ -13,7 +12,7 @@ import java.util.UUID;
  * method fails with an {@link IOException} that says what the storage refused or how it was lost;
  * after such a failure of {@link #put} the session is of no more use.
  */
-public interface JobStorage extends AutoCloseable {
+public interface JobStorage extends FrameSource, AutoCloseable {
     /** Which store this is: key of the file cache, with the epoch. */
     UUID incarnation();
 
@@ -57,14 +56,6 @@ public interface JobStorage extends AutoCloseable {
             missing = List.copyOf(missing);
         }
     }
-
-    /**
-     * Reads frames, in this order, in the caller's thread; at most 1024 ids.
-     *
-     * @throws IOException when the storage does not have one whole: the sink has got those before it,
-     *     and gets none after it
-     */
-    void read(List<ChunkId> ids, FrameSink sink) throws IOException;
 
     @Override
     void close();

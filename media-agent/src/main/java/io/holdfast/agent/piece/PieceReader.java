@@ -30,7 +30,7 @@ public final class PieceReader implements AutoCloseable {
     private static final int AHEAD_NODES = 32;
     private static final int AHEAD_BYTES = 16 << 20;
 
-    private final JobStorage storage;
+    private final FrameSource storage;
     private final Opener opener = new Opener();
     private final Reference root;
     private final Runnable checkCancelled;
@@ -40,7 +40,7 @@ public final class PieceReader implements AutoCloseable {
     private int aheadBytes;
 
     private PieceReader(
-            JobStorage storage, PieceHeader header, Reference root, Runnable checkCancelled) {
+            FrameSource storage, PieceHeader header, Reference root, Runnable checkCancelled) {
         this.checkCancelled = checkCancelled;
         this.storage = storage;
         this.root = root;
@@ -55,7 +55,7 @@ public final class PieceReader implements AutoCloseable {
      * @throws StoreException.Corrupt when the frame is not that piece
      * @throws JobFailed when {@code key} does not open the piece
      */
-    public static PieceReader open(JobStorage storage, PieceKey key, ChunkId id)
+    public static PieceReader open(FrameSource storage, PieceKey key, ChunkId id)
             throws IOException {
         return open(storage, key, id, () -> {});
     }
@@ -66,7 +66,7 @@ public final class PieceReader implements AutoCloseable {
      * @param checkCancelled runs before each node of the manifest is read, and throws to end the reading
      */
     public static PieceReader open(
-            JobStorage storage, PieceKey key, ChunkId id, Runnable checkCancelled)
+            FrameSource storage, PieceKey key, ChunkId id, Runnable checkCancelled)
             throws IOException {
         byte[] frame = one(storage, id);
         if (!Frame.id(frame).equals(id)) {
@@ -199,7 +199,7 @@ public final class PieceReader implements AutoCloseable {
         return opener.open(id, one(storage, id.id()));
     }
 
-    private static byte[] one(JobStorage storage, ChunkId id) throws IOException {
+    private static byte[] one(FrameSource storage, ChunkId id) throws IOException {
         List<byte[]> found = new ArrayList<>(1);
         storage.read(List.of(id), (asked, frame) -> found.add(frame));
         if (found.size() != 1) {

@@ -124,6 +124,7 @@ class NameIndexTest {
         IntStream.range(0, 50).forEach(n -> files.put("/" + n + "/file", n));
         ChunkId first = piece("", files);
         find(order("", List.of(first)));
+        assertThat(reads).as("header, root, top folder, all fifty in it").hasValue(4);
         files.put("/7/file", 99);
         List<ChunkId> both = List.of(piece("", files), first);
         reads.set(0);
