@@ -5,6 +5,7 @@
 @param Visit visit
 @param ClusterPage model
 !{var status = visit.status(); var sites = model.sites(); boolean admin = visit.rights().may(Permission.ADMINISTER) && sites.hasLeader();}
+!{boolean moves = visit.rights().may(Permission.MOVE) && sites.hasLeader();}
 @template.kit.page(visit = visit, title = "Cluster", content = @`
 @template.dr.top(visit, model.head(), "holdfast node list", model.needs())
 @template.dr.sites(visit)
@@ -29,7 +30,7 @@
       <dd>@if(status.autoFailover() == null)A person decides: two sites cannot tell a dead one from a cut line. @if(admin)<a href="/do/site/add?0=witness&amp;back=/cluster">Add a witness …</a>@endif
         @else
           @if(sites.view().automatic())By itself, when the witness has lost the active site, too${"protected-backups".equals(status.autoFailoverRequires()) ? ", and no backup would be lost" : ""}.@else A person decides, although there is a witness.@endif
-          @if(visit.rights().may(Permission.MOVE))<a href="${Links.to("/do/auto-failover", "0", sites.view().automatic() ? "off" : "on", "back", "/cluster")}">Switch automatic takeover ${sites.view().automatic() ? "off" : "on"} …</a>@endif
+          @if(moves)<a href="${Links.to("/do/auto-failover", "0", sites.view().automatic() ? "off" : "on", "back", "/cluster")}">Switch automatic takeover ${sites.view().automatic() ? "off" : "on"} …</a>@endif
         @endif</dd>
       <dt>Changes</dt>
       <dd>${status.ackPolicy().equals("availability") ? "Go on, at one site only." : status.ackPolicyBinds() ? "Are refused unless both sites have them." : "Go on at one site for now. Once both are level, they need both again."}
@@ -39,10 +40,10 @@
     <dd>!{var contacts = java.util.stream.Stream.concat(sites.active().contacts().stream(), sites.passive().contacts().stream()).distinct().toList();}
       @for(var contact : contacts)
         <div class="gap">${contact.name()}, ${contact.phone()}
-          @if(admin)<a href="${Links.to("/do/contact/set", "0", contact.name(), "back", "/cluster")}">Change …</a> or <a href="${Links.to("/do/contact/remove", "0", contact.name(), "back", "/cluster")}">remove …</a>@endif</div>
+          @if(moves)<a href="${Links.to("/do/contact/set", "0", contact.name(), "back", "/cluster")}">Change …</a> or <a href="${Links.to("/do/contact/remove", "0", contact.name(), "back", "/cluster")}">remove …</a>@endif</div>
       @else Nobody yet.
       @endfor
-      @if(admin)<a href="/do/contact/add?back=/cluster">Add a phone number …</a>@endif</dd>
+      @if(moves)<a href="/do/contact/add?back=/cluster">Add a phone number …</a>@endif</dd>
   </dl>
   @if(admin)<p class="note space2">A machine was stolen: <a href="/do/node/revoke?back=/cluster">revoke its node …</a>@if(!sites.hasOneSite()) A site closes: <a href="/do/site/remove?back=/cluster">remove it …</a>@endif</p>@endif
 </section>

@@ -38,7 +38,7 @@
       <div><p><b>Local is lost.</b> @if(sites.view().automatic())DR takes over by itself, if the <a href="/cluster">witness</a> answers. If not, open@else Open@endif the console of a DR node: it shows one page and one button. See it now, while you are awake, and keep its address.</p>
         @template.dr.consoles(sites.passive(), "/takeover")
         @if(sites.active().contacts().isEmpty())<p class="space">That page does not know whom to call at local.
-          @if(visit.rights().may(Permission.ADMINISTER))<a href="/do/contact/add?site=local&amp;back=/dr">Add a phone number …</a>@endif</p>@endif</div>
+          @if(may)<a href="/do/contact/add?site=local&amp;back=/dr">Add a phone number …</a>@endif</p>@endif</div>
     </div>
   @endif
   @if(phase == Phase.ALONE && may)

@@ -26,7 +26,7 @@
             <td class="num">
               @if(setting.classification().equals("IDENTICAL"))@template.kit.badge("good", "the same")
               @elseif(setting.classification().equals("OBSOLETE"))@template.kit.badge("", "out of date")
-              @elseif(visit.rights().may(Permission.ADMINISTER))
+              @elseif(visit.rights().may(Permission.ADMINISTER) || visit.rights().may(Permission.MOVE) && setting.type().matches("replication|contact"))
                 !{var verb = setting.theirs() == null ? "Delete here" : setting.ours() == null ? "Add here" : "Change here";}
                 <form method="post" action="/dr/report/${setting.item().toString()}/${setting.ours() == null ? 0L : setting.ours().version()}">@template.kit.csrf(visit)
                   <button class="btn ${setting.theirs() == null ? "danger" : ""}" aria-label="${verb}: ${setting.type()} ${setting.resource()}">${verb}</button></form>

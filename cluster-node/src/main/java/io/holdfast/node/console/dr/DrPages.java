@@ -118,6 +118,7 @@ class DrPages {
 
     @Post("/dr/report/{item}/{version}")
     HttpResponse<?> apply(Visit visit, UUID item, long version) {
+        Forms.require(visit, Permission.MOVE);
         ReconcileView.Setting made =
                 visit.api()
                         .reconcileApply(new Requests.Reapply(item, version, visit.name()))
