@@ -13,6 +13,9 @@
 @template.dr.needs(visit, DrPage.obstacles(visit.status().needs()))
 @template.dr.sites(visit)
 <div id="moving" data-live role="status">
+  @if(visit.field("wrong").equals("epoch") && !model.isMoving() && model.moved().isEmpty())
+    <div class="notice warn">@template.kit.i("warn")<div><b>Nothing was done.</b> The active site has changed since that form was shown.</div></div>
+  @endif
   @if(model.moved().isPresent())
     <div class="notice warn">@template.kit.i("warn")<div><b>The backups have moved, the files of your clients have not.</b>
       The name of a client now means its machine at ${Sites.name(sites.active())}. If people have worked on the other one, <a href="/restore">restore</a> its last backup onto this one before the next backup.
