@@ -57,6 +57,8 @@ public final class ConsoleServer implements AutoCloseable {
     private static Map<String, Object> settings(Endpoint at) {
         return Map.ofEntries(
                 Map.entry(ENABLED, true),
+                // Entrance judges origins; Micronaut would refuse every form at a loopback address.
+                Map.entry("micronaut.server.cors.localhost-pass-through", true),
                 Map.entry("micronaut.server.host", at.host()),
                 Map.entry("micronaut.server.ssl.enabled", true),
                 Map.entry("micronaut.server.ssl.port", at.requirePort()),

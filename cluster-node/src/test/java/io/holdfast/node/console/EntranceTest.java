@@ -1,0 +1,164 @@
+package io.holdfast.node.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.agent.pki.Credentials;
+import io.holdfast.agent.pki.Pem;
+import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.rest.TestPki;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Rights;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Every route of a real console, tried without what it takes. Nothing may reach the node. */
+class EntranceTest {
+    private static final String SESSION = "Cookie: ada\r\n";
+    private static final TestPki PKI = new TestPki(new UUID(1, 1));
+    private static final TlsMaterial NODE = PKI.of(PeerIdentity.NODE, "l1");
+    private static final SSLContext BROWSER = NODE.sslContext(Set.of(PeerIdentity.NODE));
+    private static ConsoleServer server;
+    private static int port;
+
+    private record Ada(Caller caller, Path context, String csrf) implements Person, Sessions {
+        @Override
+        public Optional<Person> find(io.micronaut.http.HttpRequest<?> request) {
+            return Optional.<Person>of(this).filter(_ -> request.getHeaders().contains("Cookie"));
+        }
+    }
+
+    @BeforeAll
+    static void start(@TempDir Path company) throws IOException {
+        save(PKI.of(PeerIdentity.NODE, "company"), company);
+        try (ServerSocket free = new ServerSocket(0)) {
+            port = free.getLocalPort();
+        }
+        Endpoint at = Endpoint.of("127.0.0.1", port);
+        server =
+                ConsoleServer.start(
+                        at,
+                        new Place("acme", "l1", "local", at),
+                        ConsoleCertificate.of(company, NODE, _ -> {}),
+                        new Changes(),
+                        new Ada(
+                                Caller.operator("ada", Rights.ADMINISTRATOR, null),
+                                company,
+                                "right"),
+                        InstantSource.system(),
+                        Apis.of());
+    }
+
+    private static void save(TlsMaterial tls, Path folder) throws IOException {
+        new Credentials(tls.root(), tls.chain(), tls.key()).save(folder);
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+    }
+
+    private static SSLSocket connect() throws IOException {
+        SSLSocket socket = (SSLSocket) BROWSER.getSocketFactory().createSocket("127.0.0.1", port);
+        socket.setSoTimeout(60_000);
+        socket.setTcpNoDelay(true);
+        return socket;
+    }
+
+    /** All that is answered until the connection ends. */
+    private static String send(String request) throws IOException {
+        try (SSLSocket socket = connect()) {
+            socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        } catch (java.net.SocketException e) {
+            return "";
+        }
+    }
+
+    private static String ask(String route, String headers, String form) throws IOException {
+        return send(
+                route.replaceAll("\\{.*?}", new UUID(1, 1).toString())
+                        + " HTTP/1.1\r\nHost: l1\r\nConnection: close\r\n"
+                        + headers
+                        + "Content-Type: application/x-www-form-urlencoded\r\nContent-Length: "
+                        + form.length()
+                        + "\r\n\r\n"
+                        + form);
+    }
+
+    @Test
+    void aStrangerIsSentToSignIn() throws IOException {
+        assertThat(server.routes()).contains("GET /", "POST /takeover");
+        for (String route : server.routes()) {
+            assertThat(ask(route, "", ""))
+                    .as(route)
+                    .startsWith("HTTP/1.1 303")
+                    .contains("Location: /login", "default-src 'self'", "no-store");
+        }
+    }
+
+    @Test
+    void aFormNeedsItsSessionsTokenAndThisOrigin() throws IOException {
+        for (String route :
+                server.routes().stream().filter(r -> !r.matches("(GET|HEAD) .*")).toList()) {
+            assertThat(ask(route, SESSION, "")).as(route).contains("of another session");
+            assertThat(ask(route, SESSION + "Sec-Fetch-Site: same-site\r\n", "csrf=right"))
+                    .as(route)
+                    .contains("another site");
+        }
+        assertThat(ask("POST /login", "Origin: https://evil.example\r\n", ""))
+                .contains("another site");
+        assertThat(ask("POST /nowhere", SESSION, "csrf=wrong")).startsWith("HTTP/1.1 403");
+        assertThat(ask("POST /nowhere", SESSION, "csrf=%zz")).startsWith("HTTP/1.1 400");
+        assertThat(ask("POST /nowhere", SESSION + "Origin: https://l1\r\n", "csrf=right"))
+                .startsWith("HTTP/1.1 404");
+    }
+
+    @Test
+    void aStrangerHasNothingKeptUnpackedOrQueued() throws IOException {
+        assertThat(ask("POST /login", "", "x".repeat(9000))).startsWith("HTTP/1.1 413");
+        assertThat(ask("POST /login", "Content-Encoding: gzip\r\n", "x")).isEmpty();
+        assertThat(send("POST /login HTTP/1.1\r\nHost: l1\r\nTransfer-Encoding: chunked\r\n\r\n"))
+                .isEmpty();
+        assertThat(send("GET /assets/htmx.js HTTP/1.1\r\nHost: l1\r\n\r\n".repeat(20))).isEmpty();
+        assertThat(ask("GET /assets/../logback.xml", "", "")).doesNotContain("200 OK");
+    }
+
+    @Test
+    void theCompanysCertificateIsShownUnlessItsKeyIsAnothers(@TempDir Path mixed) throws Exception {
+        try (SSLSocket socket = connect()) {
+            assertThat(
+                            PeerIdentity.from(
+                                            (X509Certificate)
+                                                    socket.getSession().getPeerCertificates()[0])
+                                    .id())
+                    .isEqualTo("company");
+        }
+        Pem.writeCertificates(
+                mixed.resolve("cert.pem"), PKI.of(PeerIdentity.NODE, "other").chain());
+        Pem.writeKey(mixed.resolve("key.pem"), NODE.key());
+        List<String> problems = new ArrayList<>();
+        ConsoleCertificate.of(mixed, NODE, problems::add);
+        assertThat(problems)
+                .singleElement()
+                .asString()
+                .contains("node's own certificate", "not that of the first");
+    }
+}
