@@ -35,6 +35,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -43,6 +44,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.holdfast.standard.Chunking;
 import java.util.Random;
 
+@Tag("slow")
 class NameIndexTest {
     /** With signs on both sides of the slash: the order of a walk is not that of the bytes. */
     private static final List<String> NAMES = List.of("a", "a b", "a.b", "ab", "é");
