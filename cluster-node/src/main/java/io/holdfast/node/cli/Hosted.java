@@ -34,7 +34,7 @@ public final class Hosted implements AutoCloseable {
     static final int ANSWER_BYTES = 16 << 20;
 
     private static final int SCRATCH_BYTES = 8 << 20;
-    private static final Set<String> OWN_OPTIONS = Set.of("context", "json", "invite");
+    private static final Set<String> OWN_OPTIONS = Set.of("context", "json", "invite", "check");
     private static final ScopedValue<Terminal> TERMINAL = ScopedValue.newInstance();
 
     private final Invocation invocation;

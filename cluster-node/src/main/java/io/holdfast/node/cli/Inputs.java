@@ -20,7 +20,16 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 final class Inputs {
     /** Who asks, what lies on this machine, and how it is answered: none of that is a visitor's to say. */
     private static final Set<String> NEVER =
-            Set.of("context", "config", "cluster-dir", "folder", "invite", "yes", "json", "help");
+            Set.of(
+                    "context",
+                    "config",
+                    "cluster-dir",
+                    "folder",
+                    "invite",
+                    "check",
+                    "yes",
+                    "json",
+                    "help");
 
     private static final Pattern OF_A_TERMINAL =
             Pattern.compile(

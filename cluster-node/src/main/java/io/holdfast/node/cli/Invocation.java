@@ -22,6 +22,9 @@ public final class Invocation {
     private static final int MOST_VALUES = 1_000;
     private static final int MOST_LISTED = 5_000;
 
+    /** Given wherever there is one: folders would be written where nobody can fetch them, and an upgrade is only planned. */
+    private static final List<String> ALWAYS = List.of("--invite", "--check");
+
     /** One option or parameter; a flag has no value. */
     private record Given(Input input, String value) {}
 
@@ -189,9 +192,7 @@ public final class Invocation {
                 options.add(option + "=" + value);
             }
         }
-        if (offer.has("--invite")) {
-            options.add("--invite"); // folders would be written where nobody can fetch them
-        }
+        ALWAYS.stream().filter(offer::has).forEach(options::add);
         List<String> all = new ArrayList<>(List.of(offer.words().split(" ", -1)));
         if (parameters.isEmpty()
                 || (typed && parameters.stream().noneMatch(p -> p.startsWith("-")))) {

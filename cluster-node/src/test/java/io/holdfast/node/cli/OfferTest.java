@@ -120,6 +120,7 @@ class OfferTest {
 
     @Test
     void theLineIsForAShellAndHasNoSecret() {
+        assertThat(Invocation.of("upgrade", Map.of()).line()).isEqualTo("holdfast upgrade --check");
         assertThat(
                         Invocation.of(
                                         "client add",
