@@ -1,6 +1,7 @@
 package io.holdfast.node.audit;
 
 import io.holdfast.agent.OneLine;
+import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.AlertApi;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.HoldView;
@@ -49,6 +50,8 @@ final class Deeds {
                     Map.entry("ls", "list files"),
                     Map.entry("sealedPiece", "open piece"),
                     Map.entry("auditPart", "export audit log"),
+                    Map.entry("putAccount", "set account"),
+                    Map.entry("deleteAccount", "remove account"),
                     Map.entry("collect", "collect garbage"),
                     Map.entry("verify", "verify stores"),
                     Map.entry("expire", "expire pieces"),
@@ -140,6 +143,16 @@ final class Deeds {
                                     ? Deed.Result.FAILED
                                     : Deed.Result.DONE,
                             "job " + job.id());
+            case AccountView account ->
+                    asked.ended(
+                            Deed.Result.DONE,
+                            "rights: "
+                                    + account.rights()
+                                    + "; opened by: "
+                                    + account.way()
+                                            .name()
+                                            .toLowerCase(Locale.ROOT)
+                                            .replace('_', ' '));
             case RehearsalView report ->
                     asked.ended(Deed.Result.DONE, "verdict " + report.verdict());
             case List<?> all

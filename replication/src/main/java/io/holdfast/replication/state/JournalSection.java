@@ -7,6 +7,7 @@ import io.holdfast.replication.state.Reply.Done;
 import io.holdfast.standard.AuditEntry;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Identifier.Param.Positional;
 import io.holdfast.standard.NotedDeed;
 import java.util.UUID;
 
@@ -79,6 +80,9 @@ final class JournalSection extends Section {
     /** Who asked for a restore is in the chain with its job; this adds how it ended. Its message may name files. */
     void restoreEnded(JobRecord job, long now) {
         if (chain.size() > 0) {
+            boolean dry =
+                    job.job().pairs().stream()
+                            .anyMatch(p -> p.output().params().contains(new Positional("dry-run")));
             String client =
                     all.resources
                             .byId
@@ -88,7 +92,7 @@ final class JournalSection extends Section {
             Deed deed =
                     new Deed(
                             "system",
-                            "end restore",
+                            dry ? "end dry run" : "end restore",
                             client,
                             job.state().isComplete() ? Deed.Result.DONE : Deed.Result.FAILED,
                             "job "

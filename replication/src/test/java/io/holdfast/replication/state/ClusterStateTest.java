@@ -20,6 +20,7 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -387,6 +388,25 @@ class ClusterStateTest {
                                 Optional.empty()),
                         LINEAGE),
                 Reply.Code.CONFLICT);
+    }
+
+    @Test
+    void theEndOfARestoreEntersTheAuditLogWithoutItsMessage() {
+        done(new Command.DeedsNoted("l1", List.of(), false));
+        Command.JobOpened like = Samples.opened(30);
+        done(new Command.JobOpened(like.job(), "restore", like.client(), ""));
+        done(
+                new Command.JobEnded(
+                        like.job().id(),
+                        JobState.FAILED,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Samples.completed(30).totals(),
+                        "payroll.xlsx",
+                        Optional.empty()));
+        assertThat(state.auditChain().lines(0).getLast())
+                .contains("end restore", "\"failed\"", like.job().id().toString())
+                .doesNotContain("payroll");
     }
 
     /** Seeds a new lineage with a state, in pieces, as RaftHost does. */
