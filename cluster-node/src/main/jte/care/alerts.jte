@@ -14,7 +14,9 @@
   @if(needs.total() == 0)<p class="soft">Nothing. A failed or missed backup, a silent node or a full disk would stand here.</p>@else
     <ul class="steps asks">
       @for(var need : needs.shown())
-        <li><span class="warn">@template.kit.i("warn")</span><div><p>${need.what()}.</p>@template.kit.cli(need.next())</div></li>
+        <li><span class="warn">@template.kit.i("warn")</span><div><p>${need.what()}.</p>@template.kit.cli(need.next())</div>
+          !{var page = io.holdfast.node.console.overview.Overview.page(need);}
+          @if(!page.equals("/alerts"))<a class="btn" href="${page}">Look</a>@endif</li>
       @endfor
     </ul>
     @template.care.more(visit, needs, "things")
@@ -30,7 +32,7 @@
         <thead><tr><th>Alert</th><th class="p2">Tells</th><th><span class="sr">Actions</span></th></tr></thead>
         <tbody>
         @for(var way : ways.shown())
-          <tr><td class="anywhere"><b>${way.name()}</b> @if(!way.problem().isEmpty())@template.kit.badge("bad", "fails")@endif<small>${way.to()}</small><small class="bad">${way.problem()}</small></td>
+          <tr><td class="anywhere grow"><b>${way.name()}</b> @if(!way.problem().isEmpty())@template.kit.badge("bad", "fails")@endif<small>${way.to()}</small><small class="bad">${way.problem()}</small></td>
             <td class="p2">${way.tells()}</td>
             <td><div class="row">
               @if(visit.rights().may(Permission.MAINTAIN))<form class="end" method="post" action="/alerts/test">@template.kit.csrf(visit)<input type="hidden" name="alert" value="${way.name()}"><button class="btn">Send a test<span class="sr"> by ${way.name()}</span></button></form>@endif

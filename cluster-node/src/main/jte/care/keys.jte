@@ -45,7 +45,7 @@
     @endif
   </section>
 </div>
-<section class="block" id="certificates" data-live><header><h2>Certificates</h2><span class="soft">what ends first stands first</span></header>
+<section class="block" id="certificates" data-live><header><h2>Certificates</h2><span class="soft">those of users and tokens stand under Access</span></header>
   <table>
     <thead><tr><th>Of</th><th class="p3">Identity</th><th class="p2">Seen by</th><th>Until</th></tr></thead>
     <tbody>

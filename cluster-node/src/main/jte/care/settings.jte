@@ -50,7 +50,7 @@
     @if(model.contacts().isEmpty())<p><b>Nobody is named.</b> Before a takeover, the page says whom to ask whether the site is really lost.</p>@else
       <ul class="steps">
         @for(var one : model.contacts())
-          <li>@template.kit.i("user")<div><b>${one.name()}</b><p class="soft">${one.info().get("phone")}${one.info().containsKey("site") ? ", about " + one.info().get("site") : ""}</p></div>
+          <li>@template.kit.i("user")<div><b>${one.name()}</b><p class="soft">${one.info().get("phone")}${one.info().containsKey("site") ? ", at " + one.info().get("site") : ""}</p></div>
             @if(Commands.may(visit, "contact set"))<div><a class="btn quiet" href="${Links.to("/do/contact/set", "0", one.name(), "back", "/settings")}">Change…</a><a class="btn quiet" href="${Links.to("/do/contact/remove", "0", one.name(), "back", "/settings")}">Remove…</a></div>@endif</li>
         @endfor
       </ul>

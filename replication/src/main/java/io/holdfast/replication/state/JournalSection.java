@@ -9,6 +9,8 @@ import io.holdfast.standard.Deed;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier.Param.Positional;
 import io.holdfast.standard.NotedDeed;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.UUID;
 
 /** What was done: the audit log, and the replies to the newest operations, for whoever asks again. */
@@ -129,12 +131,14 @@ final class JournalSection extends Section {
                     "They enter after it.");
         }
         if (chain.size() == 0) {
+            Set<String> told =
+                    new HashSet<>(); // an epoch is noted again by the lineage that it opens
             for (AuditRecord earlier :
-                    audit.values()
-                            .skip(Math.max(0, audit.size() - AuditEntry.PART))
-                            .distinct()
-                            .toList()) {
-                chain("earlier note", earlier, now);
+                    audit.values().skip(Math.max(0, audit.size() - AuditEntry.PART)).toList()) {
+                if (told.add(earlier.who() + earlier.what() + earlier.subject())
+                        || !earlier.what().startsWith("epoch ")) {
+                    chain("earlier note", earlier, now);
+                }
             }
         }
         for (NotedDeed deed : c.deeds()) {
