@@ -32,7 +32,7 @@
       @template.dr.loss(visit, model)
       @if(!sites.atDr() || !sites.tookOver())
         <section class="block" aria-labelledby="pre">
-          <header><h2 id="pre">If ${Sites.name(sites.active())} were lost now</h2>@template.kit.cli("holdfast failover --dry-run" + (sites.atDr() ? " --site local" : ""))</header>
+          <header><h2 id="pre">If ${Sites.name(sites.active())} were lost now</h2>@template.kit.cli(sites.atDr() ? "holdfast failover --dry-run --site local" : "holdfast failover --dry-run")</header>
           @template.dr.checks(model.ahead())
           @if(sites.view().change() != null && model.ledger().value() == null)<p class="note space"><a href="/dr?show=loss">What the last takeover has lost, and what came back</a></p>@endif
         </section>

@@ -106,9 +106,11 @@ public record TakeoverPage(
 
     /** The same on the command line. */
     public String command() {
-        return "holdfast failover"
-                + (sites.here().site().equals("dr") ? "" : " --site local")
-                + (state() == State.NEEDS_FORCE ? " --force" : "");
+        String plain =
+                sites.here().site().equals("dr")
+                        ? "holdfast failover"
+                        : "holdfast failover --site local";
+        return state() == State.NEEDS_FORCE ? plain + " --force" : plain;
     }
 
     /** What a telephone dials: {@code +49 (0)30 1} is written for those at home, too. */
