@@ -30,14 +30,14 @@
       <p><b>Cancel this ${JobWords.kind(job)}?</b> ${model.isBackup() ? "It makes no point then. All earlier points stay." : "What it has written stays where it is, and is not complete."}</p>
       <div class="row"><button class="btn danger primary">Cancel the ${job.kind()}</button><a class="btn" href="/jobs/${id}">Let it run</a>@template.kit.cli(Links.command("jobs", id, "--cancel"))</div></form></div>
   @endif
-  @if(!job.message().isEmpty())
+  @if(!model.message().isEmpty())
     !{var tone = job.outcome().equals("failed") ? "bad" : job.warnings() > 0 ? "warn" : ""; var hint = model.hint().orElse(null);}
-    <div class="notice gap2 ${tone}">@template.kit.tone(tone)<div><b>${job.message()}</b>@if(hint != null)<p>${hint.advice()}</p>@template.kit.cli(hint.command())@endif</div></div>
+    <div class="notice gap2 ${tone}">@template.kit.tone(tone)<div><b>${model.message()}</b>@if(hint != null)<p>${hint.advice()}</p>@template.kit.cli(hint.command())@endif</div></div>
   @endif
 </div>
 <div id="figures" data-live>
   @if(job.part() != null)<div class="gap2">@template.backups.progress(job, "tall")</div>@endif
-  @if(counts != null && (runs || counts.files() > 0))
+  @if(counts != null && !job.kind().equals("dry run") && (runs || counts.files() > 0))
     <div class="figures block">
       <div><span class="label">Files</span><b>${Words.count(counts.files())}@if(counts.filesUnchanged() > 0) <small>${Words.count(counts.filesUnchanged())} unchanged</small>@endif</b></div>
       <div><span class="label">${model.isBackup() ? "Read" : "Written"}</span><b>${Sizes.of(counts.bytesRead())}@if(counts.sourceBytes() > counts.bytesRead()) <small>of ${Sizes.of(counts.sourceBytes())}</small>@endif</b></div>
@@ -56,9 +56,7 @@
   <section class="block" aria-labelledby="log">
     <header><h2 id="log">Log</h2>
       @if(detail != null && !detail.log().isEmpty())<a href="/jobs/${id}/log" download>Download ${Words.count(detail.log().size(), "line")}</a>@endif</header>
-    @if(detail == null && model.detail().error().isForbidden())
-      <p class="soft">A log names files, so your role does not show it.</p>
-    @elseif(detail == null)
+    @if(detail == null)
       @template.kit.error(model.detail().error())
     @elseif(detail.log().isEmpty())
       <p class="soft">No line of it is known here.</p>

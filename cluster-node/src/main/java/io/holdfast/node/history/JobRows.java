@@ -119,13 +119,7 @@ public final class JobRows {
                         && (search.kind() == null || search.kind().equals(job.kind()))
                         && seen.computeIfAbsent(job.client(), visible::test)
                         && (text.isEmpty()
-                                || (name(job)
-                                                + " "
-                                                + job.id()
-                                                + " "
-                                                + (job.kind().equals("backup")
-                                                        ? job.message()
-                                                        : ""))
+                                || (name(job) + " " + job.id() + " " + message(job))
                                         .toLowerCase(Locale.ROOT)
                                         .contains(text));
     }
@@ -143,6 +137,11 @@ public final class JobRows {
 
     private String name(JobRecord job) {
         return names.computeIfAbsent(job.client(), id -> Views.clientName(state, id));
+    }
+
+    /** That of a restore may name files, which are not for everybody who sees the job. */
+    private String message(JobRecord job) {
+        return job.kind().equals("backup") ? Checkpoints.shown(state, job) : "";
     }
 
     private String outcome(JobRecord job) {
@@ -172,14 +171,12 @@ public final class JobRows {
     public Row row(JobRecord job, JobView.@Nullable Progress heard) {
         return new Row(
                 job.id(),
-                job.kind(),
+                JobPlanner.isDryRun(job.job()) ? "dry run" : job.kind(),
                 job.level(),
                 name(job),
                 outcome(job),
                 Moment.of(job.openedMicros()),
-                lost.contains(job.id())
-                        ? "Its data was lost with the store"
-                        : Checkpoints.shown(state, job),
+                lost.contains(job.id()) ? "Its data was lost with the store" : message(job),
                 job.totals().warnings(),
                 runs(job) ? heard : Views.totals(job),
                 runs(job) && heard != null ? part(job, heard).orElse(null) : null);

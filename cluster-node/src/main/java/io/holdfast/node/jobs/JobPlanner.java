@@ -241,6 +241,11 @@ public final class JobPlanner {
         return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
     }
 
+    /** Whether a restore only says what it would do. */
+    public static boolean isDryRun(Job restore) {
+        return restore.pairs().getFirst().output().params().contains(DRY_RUN);
+    }
+
     /** Whether a restore writes all of its piece: no chosen paths, and no dry run. */
     public static boolean writesWholePiece(Job restore) {
         Identifier output = restore.pairs().getFirst().output();

@@ -89,6 +89,7 @@ public record RecoveryTime(Duration target, Optional<Measured> measured) {
 
     private static boolean tells(JobRecord restore, JobRecord backup) {
         return restore.totals().bytesRead() > 0
+                && !JobPlanner.isDryRun(restore.job())
                 && restore.totals().bytesRead() >= backup.totals().sourceBytes() / LEAST_PART;
     }
 

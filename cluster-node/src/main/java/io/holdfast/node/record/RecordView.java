@@ -27,9 +27,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +46,12 @@ public final class RecordView {
 
     private final ClusterState state;
     private final Placement placement;
+
+    /** Read when they are first asked for: one status asks seven times. */
+    private volatile @Nullable List<Client> clients;
+
+    /** By the name of the group. */
+    private final Map<String, PolicyResource> policies = new ConcurrentHashMap<>();
 
     private RecordView(ClusterState state) {
         this.state = state;
@@ -162,6 +170,15 @@ public final class RecordView {
     }
 
     public List<Client> clients() {
+        List<Client> known = clients;
+        if (known == null) {
+            known = readClients();
+            clients = known;
+        }
+        return known;
+    }
+
+    private List<Client> readClients() {
         return state.resources(Resource.Type.CLIENT).stream()
                 .map(VersionedResource::resource)
                 .map(r -> new Client(r.id(), ClientResource.of(r)))
@@ -173,7 +190,11 @@ public final class RecordView {
     }
 
     public PolicyResource policy(Client client) {
-        return PolicyResource.of(named(Resource.Type.POLICY, group(client).policy(), client));
+        return policies.computeIfAbsent(
+                client.view().group(),
+                _ ->
+                        PolicyResource.of(
+                                named(Resource.Type.POLICY, group(client).policy(), client)));
     }
 
     /**

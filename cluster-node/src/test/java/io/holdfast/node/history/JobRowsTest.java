@@ -1,10 +1,14 @@
 package io.holdfast.node.history;
 
 import io.holdfast.node.api.JobView;
+import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Overwrite;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -49,6 +53,32 @@ class JobRowsTest {
         assertThat(rows().search(all, CRIT::equals, Map::of, cluster.now()).count("failed"))
                 .isZero();
         assertThat(rows().failures(cluster.job(TestCluster.jobId(3)))).isEqualTo(3);
+    }
+
+    @Test
+    void aRestoreTellsNoNamesAndADryRunSaysWhatItIs() {
+        CatalogRecord piece = cluster.complete(cluster.backup(CRIT, 1)).row().orElseThrow();
+        var dry =
+                JobPlanner.restore(
+                        piece,
+                        cluster.lookup().client("crit"),
+                        "/to",
+                        null,
+                        List.of(),
+                        Overwrite.REFUSE,
+                        true,
+                        null,
+                        TestCluster.jobId(2));
+        JobRecord job =
+                cluster.end(
+                        cluster.open(dry, "restore", CRIT, ""),
+                        JobState.FAILED,
+                        "/to/secret exists");
+
+        assertThat(rows().row(job, null))
+                .extracting(Row::kind, Row::message)
+                .containsExactly("dry run", "");
+        assertThat(find(new Search("secret", null, null, null, 0, null, 0)).matching()).isZero();
     }
 
     @Test

@@ -72,6 +72,8 @@ public interface JobSearchApi {
     /**
      * A job in short; {@link JobView} tells the fields.
      *
+     * @param kind {@code backup}, {@code restore}, or its {@code dry run}
+     * @param message of a backup alone
      * @param outcome {@code running}; {@code failed}, also when its piece lacks a source or is lost; {@code cancelled}; {@code
      *     moved} to a successor; of a restore {@code done}; of a backup {@code both-sites}, {@code one-site} or {@code expired}
      * @param progress absent while it runs and no leader tells

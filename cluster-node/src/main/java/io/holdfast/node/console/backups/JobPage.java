@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 /**
  * One job.
  *
- * @param detail its log and identifiers, which not everybody may read
+ * @param detail its log and identifiers
  * @param may what the person may do with its client
  */
 public record JobPage(
@@ -100,6 +100,12 @@ public record JobPage(
         return course.job();
     }
 
+    /** What happened to it, as far as the person may read that. */
+    public String message() {
+        JobView whole = detail.value();
+        return isBackup() || whole == null ? job().message() : whole.message();
+    }
+
     /** Else it is a restore. */
     public boolean isBackup() {
         return job().kind().equals("backup");
@@ -122,7 +128,7 @@ public record JobPage(
                 .filter(hint ->
                         job().outcome().equals("failed")
                                 && Pattern.compile(hint.about(), Pattern.CASE_INSENSITIVE)
-                                        .matcher(job().message())
+                                        .matcher(message())
                                         .find())
                 .findFirst();
     }
@@ -136,7 +142,9 @@ public record JobPage(
         steps.add(
                 new Step(
                         made ? "good" : JobWords.tone(job()),
-                        isBackup() ? "Read and store" : "Fetch and write",
+                        isBackup()
+                                ? "Read and store"
+                                : job().kind().equals("restore") ? "Fetch and write" : "Compare",
                         progress == null ? "" : Words.span(progress.seconds())));
         if (isBackup() && (canBeRestored() || JobWords.runs(job()))) {
             steps.add(new Step(made ? "good" : "wait", "Safe at one site", ""));

@@ -43,7 +43,11 @@ public final class JobWords {
 
     /** How it stands, in a sentence. */
     public static String title(Row job) {
-        return (job.kind().equals("backup") ? "Backup of " : "Restore to ")
+        return switch (job.kind()) {
+                    case "backup" -> "Backup of ";
+                    case "restore" -> "Restore to ";
+                    default -> "Dry run of a restore to ";
+                }
                 + job.clientName()
                 + switch (job.outcome()) {
                     case "both-sites" -> " is safe at both sites";
