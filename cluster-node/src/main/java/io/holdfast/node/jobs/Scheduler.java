@@ -77,11 +77,8 @@ public final class Scheduler {
     public synchronized void round() {
         Instant now = clock.instant();
         Instant last = checked;
-        Instant since = last;
+        Instant since = last.isBefore(now.minusSeconds(60)) ? now.minusSeconds(60) : last;
         checked = now;
-        if (since.isBefore(now.minusSeconds(60))) {
-            since = now.minusSeconds(60);
-        }
         RecordView lookup = RecordView.in(record.get());
         for (VersionedResource resource : lookup.state().resources(Resource.Type.SCHEDULE)) {
             ScheduleResource schedule = ScheduleResource.of(resource.resource());
@@ -93,12 +90,17 @@ public final class Scheduler {
         boolean paused = !begun || Duration.between(last, now).compareTo(PAUSE) > 0;
         begun = true;
         Map<UUID, Instant> known = paused ? scheduled(lookup) : Map.of();
+        // A schedule is read once for its group, not for each of its clients.
+        Map<String, Optional<Instant>> starts = new HashMap<>();
         for (Client client : lookup.clients()) {
             Instant from = known.get(client.id());
             Optional<Instant> due =
-                    from == null
-                            ? due(lookup, client, since, now)
-                            : missed(lookup, client, from, now);
+                    starts.computeIfAbsent(
+                            client.view().group() + " " + from,
+                            _ ->
+                                    from == null
+                                            ? due(lookup, client, since, now)
+                                            : missed(lookup, client, from, now));
             if (due.isPresent()
                     && RecordView.unbacked(client.view(), lookup.state().epoch().site())
                             .isEmpty()) {

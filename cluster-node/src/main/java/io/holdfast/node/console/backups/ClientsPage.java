@@ -51,6 +51,13 @@ public record ClientsPage(
         if (inUse.isEmpty()) {
             return "No client is backed up";
         }
+        long troubled = inUse.stream().filter(c -> c.trouble() != null).count();
+        if (troubled > 0) {
+            return Words.count(troubled)
+                    + " of "
+                    + Words.count(inUse.size(), "client")
+                    + (troubled == 1 ? " needs attention" : " need attention");
+        }
         long safe =
                 inUse.stream().filter(c -> hasTwoSites ? c.atBoth() : c.newest() != null).count();
         return Words.count(safe)
