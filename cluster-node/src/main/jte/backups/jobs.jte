@@ -46,19 +46,18 @@
       <div class="row"><a class="btn" href="/jobs?days=30">All jobs of 30 days</a><a class="btn quiet" href="/clients">Clients</a></div></div>
   @else
     <table>
-      <thead><tr><th>Client</th><th>Outcome</th><th>Started</th><th class="num p2">Took</th><th class="num p3">Read</th><th class="num p2">New</th><th class="num p3">Stored</th><th class="p3">Job</th></tr></thead>
+      <thead><tr><th>Client</th><th>Outcome</th><th>Started</th><th class="num p2">Took</th><th class="num p3">Read</th><th class="num p2">New</th><th class="num p3">Stored</th></tr></thead>
       <tbody>
       @for(var job : found.rows())
         !{var counts = job.progress(); boolean stores = counts != null && job.kind().equals("backup");}
         <tr data-href="/jobs/${job.id().toString()}">
-          <td><a href="/jobs/${job.id().toString()}">${job.clientName()}</a><small class="soft">${JobWords.kind(job)}</small></td>
+          <td><a href="/jobs/${job.id().toString()}">${job.clientName()}</a><small class="soft nowrap">${JobWords.kind(job)}</small></td>
           <td>@if(job.part() != null)<div class="barcell">@template.backups.progress(job = job)</div>@else @template.kit.badge(JobWords.tone(job), JobWords.outcome(job))@endif<small class="soft p2">${JobWords.note(job)}</small></td>
           <td>@template.kit.time(visit, job.started())</td>
           <td class="num p2">${counts == null ? "–" : Words.span(counts.seconds())}</td>
           <td class="num p3">${counts == null ? "–" : Sizes.of(counts.bytesRead())}</td>
           <td class="num p2">${stores ? Sizes.of(counts.bytesNew()) : "–"}</td>
           <td class="num p3">${stores ? Sizes.of(counts.bytesStored()) : "–"}</td>
-          <td class="p3 mono soft nowrap">${job.id().toString().substring(0, 13)}…</td>
         </tr>
       @endfor
       </tbody>

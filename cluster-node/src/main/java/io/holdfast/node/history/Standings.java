@@ -25,14 +25,14 @@ import java.util.stream.Collectors;
 
 /** What each client can be restored to now. Pure; made by a few looks at each job of the record. */
 final class Standings {
-    /** Who needs somebody, then who has no backup, then one at one site; of equals the critical, and the less reliable. */
+    /** Who needs somebody, then who has no backup, then one at one site; of equals the less reliable, and the critical. */
     static final Comparator<HistoryView.Client> WORST_FIRST =
             Comparator.comparing(HistoryView.Client::retired)
                     .thenComparing(c -> c.trouble() == null)
                     .thenComparing(c -> c.newest() != null)
                     .thenComparing(HistoryView.Client::atBoth)
+                    .thenComparingDouble(c -> c.total().rate().orElse(1))
                     .thenComparing(c -> !c.critical())
-                    .thenComparingDouble(c -> c.last7d().rate().orElse(1))
                     .thenComparing(HistoryView.Client::name);
 
     private final RecordView record;
