@@ -276,7 +276,7 @@ public final class Lifetimes {
                 .orElseGet(Set::of);
     }
 
-    private static Optional<UUID> jobOf(CatalogRecord record) {
+    static Optional<UUID> jobOf(CatalogRecord record) {
         return Optional.ofNullable(record.optional().get("job")).flatMap(RecordView::uuid);
     }
 
@@ -304,6 +304,7 @@ public final class Lifetimes {
         Map<Optional<Site>, List<Command.Expiring>> due = new HashMap<>();
         // A piece that is not seen displaces none: without a silent catalog, retention keeps more.
         List<CatalogPiece> seen = Catalogs.pieces(peers, lookup).answered();
+        ListedPieces.adopt(log, peers, seen);
         for (Ruled one : rule(lookup, seen, nowMicros, clockTrusted, stores)) {
             Set<Site> expires = one.verdict().expires();
             if (!expires.isEmpty()) {

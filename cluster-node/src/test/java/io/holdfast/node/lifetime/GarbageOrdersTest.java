@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.agent.proto.v1.CollectorStatusReply;
 import io.holdfast.agent.proto.v1.GcStanding;
 import io.holdfast.agent.wire.Wire;
+import io.holdfast.catalog.CatalogPiece;
+import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.gc.EndedJobs;
+import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.lifetime.GcPacing.Step;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.TestCluster;
@@ -28,6 +31,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -328,5 +332,29 @@ class GarbageOrdersTest {
         local.did.clear();
         StoreOrders.give(Step.NOTHING, true, local);
         assertThat(local.did).isEmpty();
+    }
+
+    /** An agent reports in the moment in which its leader is cut off: the row is written, the job's end is not. */
+    @Test
+    void aPieceThatACatalogListsIsNotLeftToNobody() {
+        JobRecord cut = cluster.backup(TestCluster.CRIT, 2);
+        CatalogRow row =
+                new CatalogRow(
+                        JobPlanner.row(cluster.lookup(), cut, 1, Map.of()), TestCluster.chunkId(2));
+        List<CatalogPiece> listed = List.of(new CatalogPiece(row, Optional.empty()));
+        assertThat(ListedPieces.unrecorded(cluster.state(), listed)).as("while it runs").isEmpty();
+        cluster.end(cut, JobState.CANCELLED, "Interrupted");
+
+        ListedPieces.unrecorded(cluster.state(), listed)
+                .forEach(found ->
+                        cluster.apply(
+                                new Command.PieceRecovered(found, TestCluster.mbr().lineage())));
+
+        assertThat(
+                        StoreCollectors.ended(cluster.state(), Long.MAX_VALUE)
+                                .disown(cut.id(), row.header()))
+                .isFalse();
+        assertThat(cluster.job(cut.id()).isUnprotectedPiece()).isTrue();
+        assertThat(ListedPieces.unrecorded(cluster.state(), listed)).isEmpty();
     }
 }
