@@ -176,7 +176,21 @@ public final class CatalogPump {
             }
             applied = to.client().apply(page.database(), ownRows(wanted, page.entries()));
         }
-        return waiting.isEmpty();
+        return listsAll(to, waiting);
+    }
+
+    /**
+     * Whether a database has a row of its own for each of these. No waiting makes two rows of one piece agree, and a client
+     * can bring them about: they are told, and keep nobody else from SYNC.
+     */
+    private static boolean listsAll(End end, List<CatalogStatus.Aside> rows)
+            throws RemoteException {
+        for (CatalogStatus.Aside row : rows) {
+            if (end.client().get(row.piece()).isEmpty()) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** The entries as a catalog gets them that has only the rows of its own clients. */

@@ -231,4 +231,22 @@ class CatalogPumpTest {
         assertThat(local("main", 1).pieces()).isEmpty();
         assertThat(pump.round()).isTrue();
     }
+
+    /** A stolen client commits two pieces in one job, and a recovery takes the one that it did not report. */
+    @Test
+    void twoRowsOfOnePieceAreToldAndHoldUpNobody() throws Exception {
+        Served main = local("main", 1);
+        assertThat(pump.round()).isTrue();
+        main.record(row(1, "main"));
+        dr.record(new CatalogRow(row(1, "main").record(), row(9, "main").header()));
+        var _ = pump.round();
+
+        assertThat(pump.round()).isTrue();
+        assertThat(pump.setAside()).hasSize(2);
+
+        missing.add(row(2, "main").header());
+        main.record(row(2, "main"), row(3, "main"));
+        var _ = pump.round();
+        assertThat(pump.round()).as("a row that DR lacks").isFalse();
+    }
 }
