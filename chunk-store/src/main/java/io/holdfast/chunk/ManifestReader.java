@@ -26,6 +26,7 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -135,6 +136,19 @@ public final class ManifestReader {
             }
         }
         return Optional.empty();
+    }
+
+    /** Checks one node of any kind, with its entries, and gives all that it names. Reads no other node. */
+    public List<Reference> children(Reference node) throws IOException {
+        Read read = node(node);
+        List<Entry> entries = read.body().getDirectory().getEntriesList();
+        for (int i = 0; i < entries.size(); i++) {
+            ManifestEntry entry = entry(read, entries.get(i));
+            if (i > 0 && compare(entries.get(i - 1).getName(), entries.get(i).getName()) >= 0) {
+                throw corrupt(node, "entries are not sorted: " + entry);
+            }
+        }
+        return IntStream.range(0, read.children().size()).mapToObj(read.children()::get).toList();
     }
 
     /** Reads a NODE and checks its numbers. @throws StoreException.Corrupt when it is none */

@@ -4,14 +4,21 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClosureProof;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.ManifestReader;
+import io.holdfast.chunk.Opener;
+import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.ArrayDeque;
+import java.util.BitSet;
+import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntConsumer;
 
 /**
  * The frames in a store's folder, read without opening the store: it takes no lock and changes nothing, so the
@@ -101,6 +108,41 @@ public final class StoreReader implements Closeable {
             return proof.missing(root, new Indexed()).isEmpty();
         } catch (StoreException.Corrupt e) {
             return false;
+        }
+    }
+
+    /**
+     * Opens every frame below the root of a piece, each once: a small manifest may repeat a folder or a chunk almost
+     * without end. Keeps one node in memory, and a reference to each that waits.
+     *
+     * @param opened told the plain bytes of each chunk of a file
+     * @throws IOException at the first frame that is missing, damaged or malformed
+     */
+    public void openAll(Reference root, IntConsumer opened) throws IOException {
+        try (Opener opener = new Opener()) {
+            ManifestReader manifest =
+                    new ManifestReader(node -> opener.open(node, read(node.id())));
+            var _ = manifest.root(root);
+            BitSet seen = new BitSet();
+            Deque<Reference> nodes = new ArrayDeque<>(List.of(root));
+            while (!nodes.isEmpty()) {
+                for (Reference child : manifest.children(nodes.pop())) {
+                    int number = index.held(child.id());
+                    if (number < 0) {
+                        throw new StoreException.Missing(
+                                "Chunk " + child.id() + " is not whole in store " + folder);
+                    }
+                    if (seen.get(number)) {
+                        continue;
+                    }
+                    seen.set(number);
+                    if (index.kind(number) == FrameKind.NODE) {
+                        nodes.push(child);
+                    } else {
+                        opened.accept(opener.data(child, read(child.id())).length);
+                    }
+                }
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.agent.OneLine;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.function.Consumer;
 /** What a command of the {@link RecoveryRunner} has done and found, for people and for programs. For one thread. */
 public final class Findings {
     private static final int MAX_NAMED = 100;
+    private static final int MAX_CHARS = 1_000;
 
     private final Consumer<String> progress;
     private final Map<String, Object> facts = new LinkedHashMap<>();
@@ -33,10 +35,10 @@ public final class Findings {
         facts.putAll(new TreeMap<>(fields));
     }
 
-    /** Something that is not whole. All are counted, the first hundred named. */
+    /** Something that is not whole. All are counted, the first hundred named, in a line each: a client's words may be in it. */
     public void problem(String what) {
         if (problemCount++ < MAX_NAMED) {
-            problems.add(what);
+            problems.add(OneLine.of(what, MAX_CHARS));
         }
     }
 

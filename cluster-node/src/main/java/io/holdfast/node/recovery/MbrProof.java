@@ -6,10 +6,6 @@ import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.catalog.CatalogStatus;
-import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ManifestEntry;
-import io.holdfast.chunk.ManifestReader;
-import io.holdfast.chunk.Opener;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.chunk.folder.StoreReader;
@@ -35,7 +31,6 @@ import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -43,12 +38,9 @@ import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 
@@ -57,6 +49,8 @@ import java.util.UUID;
  * A store is only read. No key is written to a disk, and the sandbox speaks as a rehearsal, which production refuses. Used once.
  */
 final class MbrProof {
+    private static final int PROGRESS_BYTES = 8 << 20;
+
     private final OpenedMbr keys;
     private final Findings findings;
     private final InstantSource clock;
@@ -235,31 +229,23 @@ final class MbrProof {
         }
     }
 
-    /** Opens every chunk of a backup. Equal folders are read once: a tree may repeat one almost without end. */
+    /** Opens every chunk of a backup. */
     private boolean read(StoreReader store, Sample sample) {
-        try (Opener opener = new Opener()) {
-            ManifestReader manifest =
-                    new ManifestReader(node -> opener.open(node, store.read(node.id())));
-            Set<ChunkId> folders = new HashSet<>();
-            Deque<Iterator<ManifestEntry>> path = new ArrayDeque<>();
-            path.push(List.of(manifest.root(sample.root())).iterator());
-            while (!path.isEmpty()) {
-                if (!path.element().hasNext()) {
-                    path.pop();
-                    findings.progress(
-                            "Reading backup " + sample.row().piece() + ": " + Sizes.of(bytes));
-                    continue;
-                }
-                ManifestEntry entry = path.element().next();
-                if (entry.subtree().filter(node -> folders.add(node.id())).isPresent()) {
-                    path.push(manifest.iterator(entry.subtree().orElseThrow()));
-                }
-                for (Reference chunk : entry.content()) {
-                    bytes += opener.data(chunk, store.read(chunk.id())).length;
-                }
-            }
+        try {
+            store.openAll(
+                    sample.root(),
+                    more -> {
+                        if (bytes / PROGRESS_BYTES != (bytes + more) / PROGRESS_BYTES) {
+                            findings.progress(
+                                    "Reading backup "
+                                            + sample.row().piece()
+                                            + ": "
+                                            + Sizes.of(bytes));
+                        }
+                        bytes += more;
+                    });
             return true;
-        } catch (IOException | UncheckedIOException | FormatException e) {
+        } catch (IOException | FormatException e) {
             findings.problem(
                     CatalogRebuild.named(sample.row()) + " cannot be read: " + e.getMessage());
             return false;

@@ -239,4 +239,15 @@ class RecoveryTest {
             assertThat(RecordCopy.read(cluster.store, key, _ -> {})).isPresent();
         }
     }
+
+    /** A kilobyte of a stolen client can stand for terabytes. */
+    @Test
+    void theProofOpensAChunkOnceHoweverOftenItIsNamed() throws Exception {
+        try (StoredCluster lost = new StoredCluster(folder)) {
+            ClientKeys thief = lost.client("thief");
+            lost.end(lost.commit(lost.open(thief), thief, 2, 10_000));
+            lost.copier().close();
+            assertThat(withMbr(lost, "verify-mbr").out()).contains("(16 B)", "PASSED");
+        }
+    }
 }

@@ -45,6 +45,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -189,6 +190,11 @@ public final class StoredCluster implements AutoCloseable {
 
     /** Puts its piece into the store, with files of eight bytes. */
     PieceHeader commit(JobRecord job, ClientKeys client, int files) throws IOException {
+        return commit(job, client, files, 1);
+    }
+
+    /** The same, with files that name their one chunk so many times. */
+    PieceHeader commit(JobRecord job, ClientKeys client, int files, int times) throws IOException {
         try (Sealer sealer = new Sealer(client)) {
             ManifestWriter manifest =
                     new ManifestWriter((plain, children) -> put(sealer.node(plain, children)));
@@ -203,7 +209,8 @@ public final class StoredCluster implements AutoCloseable {
                                     PLAIN,
                                     content.length,
                                     0,
-                                    List.of(put(sealer.data(content, 0, content.length)))));
+                                    Collections.nCopies(
+                                            times, put(sealer.data(content, 0, content.length)))));
                 }
                 folders.add(
                         ManifestEntry.directory(name(from), PLAIN, manifest.directory(entries)));
