@@ -18,6 +18,9 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class Mender {
     private static final int BATCH = 256;
 
+    /** How many levels of a manifest are asked for one after the other. */
+    private static final int MOST_LEVELS = 64;
+
     /** The store of the other site. It never asks back: what is damaged there, too, is left out. */
     public interface Other {
         /**
@@ -26,6 +29,11 @@ public final class Mender {
          * @throws IOException when it does not answer: nothing is known of the rest
          */
         void read(List<ChunkId> ids, Sink sink) throws IOException;
+
+        /** Some frames of its log after a position; none at its end. Without them, deep pieces are mended slowly. */
+        default List<ChunkStore.Tailed> tail(LogPosition from) throws IOException {
+            return List.of();
+        }
     }
 
     /** Takes one frame. */
@@ -157,11 +165,14 @@ public final class Mender {
             }
             boolean had = store.holds(piece);
             List<ChunkId> missing = lacking(session, header);
+            HeldWalk walk = new HeldWalk(store.frames(session));
             while (!missing.isEmpty()) {
                 List<ChunkId> left = mend(session, missing);
                 if (left.size() == missing.size()) {
                     return left;
                 }
+                missing.forEach(walk::add);
+                mendBelow(session, walk);
                 missing = lacking(session, header);
             }
             if (!had) {
@@ -170,6 +181,41 @@ public final class Mender {
             return List.of();
         } finally {
             store.release(session);
+        }
+    }
+
+    /** Goes on below what was put back. A proof for each level would cost the square of a manifest's depth. */
+    private void mendBelow(UUID session, HeldWalk walk) throws IOException {
+        Set<ChunkId> lacking = new HashSet<>();
+        int levels = 0;
+        while (walk.hasNext()) {
+            var _ = walk.next(lacking::add);
+            if (!walk.hasNext() && ++levels == MOST_LEVELS) {
+                mendAllNodes(session);
+            }
+            if (lacking.size() >= BATCH || !walk.hasNext()) {
+                var _ = mend(session, List.copyOf(lacking));
+                lacking.forEach(walk::add);
+                lacking.clear();
+            }
+        }
+    }
+
+    /**
+     * Fetches each NODE that only the other store has, at the cost of its inventory: a stolen client's manifest may have a
+     * million levels, and everybody's pieces wait behind it. What no piece needs is collected again.
+     */
+    private void mendAllNodes(UUID session) throws IOException {
+        List<ChunkStore.Tailed> page = other.tail(LogPosition.START);
+        while (!page.isEmpty()) {
+            List<ChunkId> nodes = new ArrayList<>();
+            for (ChunkStore.Tailed frame : page) {
+                if (frame.kind() == FrameKind.NODE && !store.holds(frame.id())) {
+                    nodes.add(frame.id());
+                }
+            }
+            var _ = mend(session, nodes);
+            page = other.tail(page.getLast().after());
         }
     }
 

@@ -30,6 +30,7 @@ public final class Verifier implements AutoCloseable {
     public static final int MAX_HURT = 100_000;
 
     private static final int BATCH = 256;
+    private static final int MOST_PASSES = 3;
     private static final int MAX_TOLD = 1_000;
 
     private final CollectedStore store;
@@ -367,7 +368,14 @@ public final class Verifier implements AutoCloseable {
 
             /** Marks those of these nodes that lead to something broken: another piece may share them. */
             private void breakAncestors(BitSet nodes) throws IOException {
-                for (boolean more = true; more; ) {
+                boolean more = true;
+                for (int pass = 0; more; pass++) {
+                    if (pass == MOST_PASSES) {
+                        // A client may have sent a long chain upside down. Who shares these walks
+                        // them anew.
+                        seen.andNot(nodes);
+                        return;
+                    }
                     more = false;
                     // Children lie before their parents, unless they were put back or moved.
                     for (int n = nodes.nextSetBit(0); n >= 0; n = nodes.nextSetBit(n + 1)) {

@@ -20,6 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -190,5 +191,26 @@ class MenderTest {
 
         assertThat(mender.mend(List.of(absent))).containsExactly(absent);
         assertThat(here.inventory()).hasSize(before);
+    }
+
+    @Test
+    void aDeepPieceIsNotProvenAgainForEachLevel() throws IOException {
+        List<byte[]> chain = RottenPacks.chain(60);
+        for (int i = 0; i < chain.size() - 1; i++) {
+            byte[] frame = chain.get(i);
+            there.append(SESSION, frame, 0, frame.length);
+            if (i % 2 == 1) {
+                here.append(SESSION, frame, 0, frame.length);
+            }
+        }
+        assertThat(there.commitPiece(SESSION, chain.getLast())).isEmpty();
+        AtomicInteger proofs = new AtomicInteger();
+        ChunkStore counted = RottenPacks.counting(ChunkStore.class, here, "commitPiece", proofs);
+
+        assertThat(RottenPacks.mender(counted, there).complete(Frame.id(chain.getLast())))
+                .isEmpty();
+
+        assertThat(chain).allMatch(frame -> here.holds(Frame.id(frame)));
+        assertThat(proofs).hasValueLessThan(5);
     }
 }

@@ -2,12 +2,21 @@ package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.Samples;
+import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Damage in the packs of a store's folder, and another store that mends it. */
 final class RottenPacks {
@@ -55,5 +64,39 @@ final class RottenPacks {
                         }
                     }
                 });
+    }
+
+    /** Nodes that each name the one before, from a chunk up to a PIECE: what a stolen client may commit. */
+    static List<byte[]> chain(int levels) {
+        try (Sealer sealer = Samples.sealer()) {
+            Sealer.Sealed top = sealer.data(new byte[] {1}, 0, 1);
+            List<byte[]> frames = new ArrayList<>(List.of(top.frame()));
+            for (int level = 0; level < levels; level++) {
+                top = sealer.node(new byte[] {1}, List.of(top.reference().id()));
+                frames.add(top.frame());
+            }
+            frames.add(Samples.piece(top.reference()).frame());
+            return frames;
+        }
+    }
+
+    /** Counts the calls of a method, of the store or of what it lends. */
+    static <T> T counting(Class<T> type, T store, String name, AtomicInteger calls) {
+        InvocationHandler counter =
+                (_, method, arguments) -> {
+                    if (method.getName().equals(name)) {
+                        calls.incrementAndGet();
+                    }
+                    try {
+                        Object answer = method.invoke(store, arguments);
+                        return answer instanceof ClientView.Frames lent
+                                ? counting(ClientView.Frames.class, lent, name, calls)
+                                : answer;
+                    } catch (InvocationTargetException e) {
+                        throw e.getTargetException();
+                    }
+                };
+        return type.cast(
+                Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, counter));
     }
 }

@@ -3,6 +3,7 @@ package io.holdfast.chunk.folder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.CollectedStore;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.Samples;
@@ -18,6 +19,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -267,5 +269,28 @@ class VerifierTest {
         assertThat(verify(asked, false).pieces()).isEmpty();
         flipByteOf(bottom);
         assertThat(verify(asked, false).pieces()).containsExactlyInAnyOrderElementsOf(pieces);
+    }
+
+    @Test
+    void aHurtChainThatLiesUpsideDownIsReadAFewTimes() throws Exception {
+        List<byte[]> chain = RottenPacks.chain(200);
+        for (byte[] frame : chain.reversed().subList(1, chain.size())) {
+            here.append(SESSION, frame, 0, frame.length);
+        }
+        List<byte[]> headers = List.of(chain.getLast(), RottenPacks.chain(100).getLast());
+        for (byte[] header : headers) {
+            assertThat(here.commitPiece(SESSION, header)).isEmpty();
+        }
+        flipByteOf(chain.getFirst());
+        AtomicInteger reads = new AtomicInteger();
+        verifier =
+                new Verifier(
+                        RottenPacks.counting(CollectedStore.class, here, "read", reads),
+                        mender(),
+                        Set::of);
+        List<ChunkId> both = headers.stream().map(Frame::id).toList();
+
+        assertThat(verify(both, false).pieces()).containsExactlyInAnyOrderElementsOf(both);
+        assertThat(reads).hasValueLessThan(10 * chain.size());
     }
 }

@@ -7,6 +7,7 @@ import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Mender;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
@@ -271,8 +272,22 @@ public final class Shipping implements AutoCloseable {
         damage = sentences;
     }
 
-    /** Reads from the other site's store, as {@code Mender.Other} does. */
-    void fetch(List<ChunkId> ids, Mender.Sink sink) throws IOException {
+    /** The other site's store, wherever it is when it is asked. */
+    Mender.Other other() {
+        return new Mender.Other() {
+            @Override
+            public void read(List<ChunkId> ids, Mender.Sink sink) throws IOException {
+                requireShipper().fetch(ids, sink);
+            }
+
+            @Override
+            public List<ChunkStore.Tailed> tail(LogPosition from) throws IOException {
+                return requireShipper().tail(from);
+            }
+        };
+    }
+
+    private Shipper requireShipper() throws IOException {
         Shipper now = shipper;
         if (now == null) {
             throw new IOException(
@@ -280,7 +295,7 @@ public final class Shipping implements AutoCloseable {
                             ? "the other site's store is not known yet"
                             : "this cluster has no other site");
         }
-        now.fetch(ids, sink);
+        return now;
     }
 
     @Override

@@ -46,7 +46,7 @@ public final class StoreCare implements AutoCloseable {
             Shipping shipping,
             Path folder,
             InstantSource clock) {
-        Mender mender = new Mender(store, shipping::fetch);
+        Mender mender = new Mender(store, shipping.other());
         store.mendWith(mender);
         this.scrub =
                 new Scrub(

@@ -6,6 +6,7 @@ import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.HeldWalk;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +27,11 @@ import org.slf4j.LoggerFactory;
 final class FrameSender {
     private static final Logger log = LoggerFactory.getLogger(Shipper.class);
     private static final int COMMIT_ROUNDS = 1_000;
+
+    /** After this round of a commit, counted from 0, more than single chunks are lacking. */
+    private static final int LAST_SMALL_ROUND = 2;
+
+    private static final int OFFERED_AT_ONCE = 4_096;
 
     /** The connection that a sender works for. */
     interface Connection {
@@ -199,6 +206,9 @@ final class FrameSender {
                     progress = true;
                 }
             }
+            if (progress && round == LAST_SMALL_ROUND) {
+                offerAllBelow(id);
+            }
             if (!progress || round == COMMIT_ROUNDS) {
                 log.warn(
                         "Piece {} stays unshipped to {}: {} frames are missing there",
@@ -214,6 +224,40 @@ final class FrameSender {
                                         .subList(0, Math.min(100, result.missing().size()))));
                 return;
             }
+        }
+    }
+
+    /**
+     * Offers all that a piece reaches. A commit names only the uppermost of what the peer lacks, so it would take a round
+     * for each level, and a client makes its manifest as deep as it likes. Takes two bits for each frame of the store.
+     */
+    private void offerAllBelow(ChunkId piece) throws IOException {
+        connection.put().awaitDurable(sent);
+        UUID pins = UUID.randomUUID();
+        try {
+            HeldWalk walk = new HeldWalk(local.frames(pins));
+            walk.add(piece);
+            List<ChunkId> ids = new ArrayList<>();
+            while (walk.hasNext()) {
+                ChunkId id = walk.next(_ -> {}); // the next commit names what is not here either
+                if (!id.equals(piece)) {
+                    ids.add(id);
+                }
+                if (ids.size() == OFFERED_AT_ONCE || !walk.hasNext()) {
+                    offer(ids);
+                    ids.clear();
+                }
+            }
+        } finally {
+            local.release(pins);
+        }
+    }
+
+    private void offer(List<ChunkId> ids) throws IOException {
+        BitSet missing = client.missing(connection.session(), ids);
+        connection.heard();
+        for (int i = missing.nextSetBit(0); i >= 0; i = missing.nextSetBit(i + 1)) {
+            var _ = send(ids.get(i));
         }
     }
 }

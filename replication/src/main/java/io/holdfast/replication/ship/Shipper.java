@@ -58,6 +58,7 @@ public final class Shipper implements AutoCloseable {
 
     private static final long GATHER_BYTES = 2 << 20;
     private static final int RETRY_GROWTH = 60;
+    private static final int PAGE_BATCHES = 32;
 
     private final ChunkStore local;
     private final String peerName;
@@ -183,6 +184,31 @@ public final class Shipper implements AutoCloseable {
         } finally {
             release(session);
         }
+    }
+
+    /** Some frames of the peer's log after a position, in the caller's thread; none at its end. */
+    public List<ChunkStore.Tailed> tail(LogPosition from) throws IOException {
+        List<ChunkStore.Tailed> page = new ArrayList<>();
+        int most = PAGE_BATCHES * options.batchFrames();
+        Context.CancellableContext call = calls.withCancellation();
+        Context before = call.attach();
+        try {
+            client.inventory(
+                    from,
+                    frame -> {
+                        page.add(frame);
+                        if (page.size() == most) {
+                            call.cancel(null);
+                        }
+                    });
+        } catch (RemoteException e) {
+            if (page.size() < most) {
+                throw e;
+            }
+        } finally {
+            call.detachAndCancel(before, null);
+        }
+        return page;
     }
 
     /** Until one is damaged there, too. @return those behind it */

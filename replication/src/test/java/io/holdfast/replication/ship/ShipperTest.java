@@ -15,6 +15,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.DeltaPlan;
 import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.gc.EndedJobs;
@@ -25,6 +26,7 @@ import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -544,5 +546,59 @@ class ShipperTest {
     private static GcEvent.Order order() {
         long micros = System.nanoTime() / 1_000;
         return new GcEvent.Order(ONE, micros, micros, 0);
+    }
+
+    /** A stolen client sends a chain of nodes, and commits it when the peer has swept them. */
+    @Test
+    void aDeepPieceThatThePeerLacksCostsFewCommits() throws Exception {
+        options = options(Duration.ofMinutes(5));
+        TestFrames.Piece deep = TestFrames.piece(0, 1, 100);
+        for (int level = 1; level < 200; level++) {
+            append(local, deep.below());
+            deep = TestFrames.piece(level, List.of(deep.node()));
+        }
+        ShipCursor.of(folder.resolve("cursors"), local.incarnation(), peer.incarnation())
+                .save(local.durableEnd());
+        ChunkId header = commit(local, deep);
+        AtomicInteger calls = new AtomicInteger();
+
+        shipper(
+                        local,
+                        () -> {
+                            calls.incrementAndGet();
+                            return ONE;
+                        })
+                .start();
+
+        await("the piece", () -> peer.holds(header));
+        assertThat(calls).as("each call asks for the epoch").hasValueLessThan(50);
+    }
+
+    @Test
+    void aDeepPieceComesBackFromThePeerInFewQuestions() throws Exception {
+        TestFrames.Piece deep = TestFrames.piece(0, 1, 100);
+        for (int level = 1; level < 700; level++) {
+            append(peer, deep.below());
+            deep = TestFrames.piece(level, List.of(deep.node()));
+        }
+        ChunkId header = commit(peer, deep);
+        Shipper shipper = shipper(local);
+        AtomicInteger questions = new AtomicInteger();
+        Mender.Other other =
+                new Mender.Other() {
+                    @Override
+                    public void read(List<ChunkId> ids, Mender.Sink sink) throws IOException {
+                        assertThat(questions.incrementAndGet()).isLessThan(100);
+                        shipper.fetch(ids, sink);
+                    }
+
+                    @Override
+                    public List<ChunkStore.Tailed> tail(LogPosition from) throws IOException {
+                        return shipper.tail(from);
+                    }
+                };
+
+        assertThat(new Mender(local, other).complete(header)).isEmpty();
+        assertThat(local.holds(header)).isTrue();
     }
 }
