@@ -43,6 +43,9 @@
     <angus.version>2.0.5</angus.version>
     <subethasmtp.version>7.2.0</subethasmtp.version>
     <jimfs.version>1.3.1</jimfs.version>
+    <!-- The platform's 4.15.2 did not resolve. -->
+    <security.version>4.15.1</security.version>
+    <nimbus.version>10.5</nimbus.version>
     <qrcodegen.version>1.8.0</qrcodegen.version>
     <picocli.version>4.7.7</picocli.version>
     <junit.version>5.14.4</junit.version>
@@ -117,6 +120,9 @@
       <dependency><groupId>org.eclipse.angus</groupId><artifactId>angus-mail</artifactId><version>${angus.version}</version></dependency>
       <dependency><groupId>com.github.davidmoten</groupId><artifactId>subethasmtp</artifactId><version>${subethasmtp.version}</version></dependency>
       <dependency><groupId>com.google.jimfs</groupId><artifactId>jimfs</artifactId><version>${jimfs.version}</version></dependency>
+      <dependency><groupId>io.micronaut.security</groupId><artifactId>micronaut-security</artifactId><version>${security.version}</version></dependency>
+      <dependency><groupId>io.micronaut.security</groupId><artifactId>micronaut-security-jwt</artifactId><version>${security.version}</version></dependency>
+      <dependency><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId><version>${nimbus.version}</version></dependency>
       <dependency><groupId>io.nayuki</groupId><artifactId>qrcodegen</artifactId><version>${qrcodegen.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>

@@ -41,10 +41,10 @@
   @endif
 </section>
 <section class="block" aria-labelledby="h-operators"><header><h2 id="h-operators">Operators</h2><span class="soft">people at the command line</span>@if(admin)<a href="/do/operator/add?back=/access">Add an operator</a>@endif</header>
-  <table class="access"><thead><tr><th>Name</th><th class="p2">Certificate ends</th><th><span class="sr">Actions</span></th></tr></thead><tbody>
+  <table class="access"><thead><tr><th>Name</th><th>Role</th><th class="p2">Certificate ends</th><td class="p3"></td><th><span class="sr">Actions</span></th></tr></thead><tbody>
     @for(var operator : model.shown(model.operators()))
       <tr><td><b>${operator.name()}</b> @if(operator.problem() != null)@template.kit.badge("bad", operator.problem())@endif</td>
-        <td class="p2">@template.kit.time(visit, operator.until())</td><td>@if(revokes && operator.problem() == null)@template.people.act("operator/revoke", operator.name(), "Revoke")@endif</td></tr>
+        <td>${model.roles().getOrDefault(operator.name(), "unknown")}</td><td class="p2">@template.kit.time(visit, operator.until())</td><td class="p3"></td><td>@if(revokes && operator.problem() == null)@template.people.act("operator/revoke", operator.name(), "Revoke")@endif</td></tr>
     @endfor
   </tbody></table>
   @if(model.hasMore())<p class="space"><a class="btn" href="/access?skip=${model.skip() + AccessPage.ROWS}">The next ${AccessPage.ROWS} of each list</a></p>@endif

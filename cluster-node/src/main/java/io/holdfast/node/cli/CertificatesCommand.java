@@ -68,7 +68,7 @@ final class CertificatesCommand extends ApiCommand {
     @Command(
             name = "renew",
             description =
-                    "Renew the certificates of all nodes, their storages and issuers, and your own,"
+                    "Renew the certificates of all nodes, their storages and issuers, all users, and your own,"
                             + " with the passphrase. Keys stay where they are; nothing is started"
                             + " again.",
             footer = {"", "Example: holdfast certificates renew --passphrase-file passphrase.txt"})
@@ -142,6 +142,9 @@ final class CertificatesCommand extends ApiCommand {
             if (!Hosted.isCurrent()) {
                 renewed.add(own.identity().subject());
                 record(cluster, own);
+            }
+            if (!cluster.read(api -> api.resources(Resource.Type.ACCOUNT.word())).isEmpty()) {
+                renewed.addAll(new Accounts(cluster).renew(issuer, life));
             }
             List<String> missing =
                     before.stream()

@@ -124,6 +124,13 @@ final class OperatorCommand {
                         "Choose another name, or revoke that one first: holdfast operator revoke "
                                 + name);
             }
+            if (cluster.read(api -> api.resources(Resource.Type.ACCOUNT.word())).stream()
+                    .anyMatch(account -> account.name().equals(name))) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "A user or a token is called " + name + " already.",
+                        "Choose another name.");
+            }
             Path dir = members.clusterDir(context.clusterDir());
             Path home = folder;
             CertificateAuthority issuer = members.open(context.clusterDir()).giving(rights);

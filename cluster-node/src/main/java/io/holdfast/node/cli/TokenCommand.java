@@ -69,6 +69,7 @@ final class TokenCommand {
         @Override
         int run(ClusterClient cluster, Output output) throws IOException {
             Rights rights = Rights.parse(role);
+            OperatorCommand.noteEmptyScopes(cluster, rights, output);
             Duration life = TimeSpan.parse(valid);
             if (!life.isPositive() || life.compareTo(ClusterInit.MEMBER_VALIDITY) > 0) {
                 throw new Problem(

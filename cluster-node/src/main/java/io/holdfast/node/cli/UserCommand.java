@@ -80,7 +80,7 @@ final class UserCommand {
                             provider.lock(
                                     account, person, fresh.wallet(), accounts.nodesKey(), random);
                     text +=
-                            "\nThe nodes can open this account: whoever steals one can act as this user. See --key-claim of: holdfast sso set";
+                            "\nThe nodes can open this account: whoever steals one can act as this user. See --key-claim in: holdfast sso set --help";
                 } else {
                     Seal claimed = Seal.random(random);
                     account = provider.lock(account, person, fresh.wallet(), claimed, random);
@@ -169,6 +169,7 @@ final class UserCommand {
         @Override
         int run(ClusterClient cluster, Output output) throws IOException {
             Rights rights = Rights.parse(role);
+            OperatorCommand.noteEmptyScopes(cluster, rights, output);
             Accounts accounts = new Accounts(cluster);
             accounts.requireFree(name);
             CertificateAuthority issuer =
@@ -213,6 +214,7 @@ final class UserCommand {
                         ExitCode.USAGE, "Nothing is to be changed.", "Give --role or --reset.");
             }
             Accounts accounts = new Accounts(cluster);
+            wanted.ifPresent(rights -> OperatorCommand.noteEmptyScopes(cluster, rights, output));
             AccountView old = Accounts.named(accounts.users(), "user", name);
             CertificateAuthority opened = members.open(cluster.context().clusterDir());
             CertificateAuthority issuer =

@@ -107,6 +107,11 @@ public record SignOn(
                 id, "", "", NAME, Resource.Type.SIGN_ON, info, Optional.empty(), Map.of());
     }
 
+    /** Whether people are known by their mail address, which has to be verified, and whose case does not count. */
+    public boolean knowsByMail() {
+        return nameClaim.equals("email");
+    }
+
     /** Whose word counts. Secrets are bound to it: whoever names another provider gets neither them nor anybody's account. */
     public String binding() {
         return Json.strings(List.of(issuer, client, nameClaim)).print();

@@ -171,7 +171,7 @@ public final class PeopleService implements PeopleApi, Register {
             throw refused(
                     change.name(),
                     "people change their own password and second factor, and nothing else",
-                    "Ask an administrator: holdfast user set");
+                    "Ask an administrator: holdfast user set NAME --reset");
         }
         return view(write(changed(old, Account.WALLET, change)));
     }

@@ -11,6 +11,7 @@ import io.holdfast.agent.find.NamePattern;
 import io.holdfast.agent.join.Knock;
 import io.holdfast.agent.join.Token;
 import io.holdfast.agent.pki.Keys;
+import io.holdfast.agent.pki.Pem;
 import io.holdfast.agent.proto.v1.FindOrder;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.chunk.ChunkId;
@@ -33,9 +34,16 @@ import io.holdfast.node.alerts.OwnBook;
 import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.RoleFile;
+import io.holdfast.node.init.Account;
 import io.holdfast.node.init.AlertSecret;
 import io.holdfast.node.init.Keepsakes;
 import io.holdfast.node.init.MbrKeys;
+import io.holdfast.node.init.Pass;
+import io.holdfast.node.init.Seal;
+import io.holdfast.node.init.SignOn;
+import io.holdfast.node.people.IdToken;
+import io.holdfast.node.people.Marks;
+import io.holdfast.node.people.MockProvider;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.recordfile.RecordFile;
 import io.holdfast.node.rest.TestPki;
@@ -118,6 +126,7 @@ final class Targets {
     static List<Target> all(Path temp) throws Exception {
         Targets all = new Targets(temp);
         all.texts();
+        all.people();
         all.frames();
         all.names();
         all.record();
@@ -134,6 +143,41 @@ final class Targets {
                         Optional.empty(),
                         bytes -> parser.accept(new String(bytes, StandardCharsets.UTF_8)),
                         FORMAT));
+    }
+
+    private void people() throws Exception {
+        SecureRandom random = new SecureRandom();
+        Seal seal = Seal.random(random);
+        Pass pass = new Pass(ID, seal);
+        text("pass", Pass::parse, pass.print());
+        text(
+                "cookie",
+                text ->
+                        require(
+                                seal.open("p", text).orElse("ada").equals("ada"),
+                                "it opens as sealed, or not"),
+                seal.close("p", "ada", random));
+        text("marks", Marks::parse, seal.mark("a") + ":17 " + seal.mark("b") + ":18");
+        try (MockProvider mock = new MockProvider()) {
+            SignOn provider =
+                    new SignOn(mock.issuer, MockProvider.CLIENT, "", "email", "", mock.authority);
+            Account account =
+                    Account.begin(ID, "ada", Pem.certificates(mock.authority), "bob")
+                            .with(Map.of(Account.WAY, "LINK", Account.DETAIL, "17"));
+            text(
+                    "account",
+                    text -> new Account(ID, "ada", Json.parse(text).view().strings()).toResource(),
+                    Json.strings(account.fields()).print());
+            text(
+                    "sign-on",
+                    text -> SignOn.of(Json.parse(text).view().strings()),
+                    Json.strings(provider.toResource(ID).info()).print());
+            String keys = mock.keys();
+            text(
+                    "id-token",
+                    text -> IdToken.check(text, keys, provider, "n", Instant.EPOCH),
+                    mock.token("n", Map.of()));
+        }
     }
 
     private static void require(boolean holds, String what) {

@@ -6,13 +6,14 @@ import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.console.Visit;
 import io.holdfast.node.console.Words;
 import io.holdfast.node.init.SignOn;
+import io.holdfast.standard.OperatorResource;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -21,12 +22,14 @@ import java.util.stream.Stream;
  *
  * @param accounts users and tokens
  * @param operators those with a folder of their own
+ * @param roles of these, by name
  * @param provider of single sign-on
  * @param skip how many rows of each list are passed over
  */
 public record AccessPage(
         List<AccountView> accounts,
         List<CertificateView> operators,
+        Map<String, String> roles,
         Optional<SignOn> provider,
         int skip) {
     /** Of each list at a time. */
@@ -35,7 +38,7 @@ public record AccessPage(
     static AccessPage of(Visit visit) {
         List<AccountView> accounts =
                 visit.recent("accounts", Duration.ofSeconds(1), NodeApi::accounts).value().all();
-        Set<String> names = accounts.stream().map(AccountView::name).collect(Collectors.toSet());
+
         return new AccessPage(
                 accounts,
                 visit.recent(
@@ -43,11 +46,10 @@ public record AccessPage(
                                 Duration.ofSeconds(30),
                                 api ->
                                         api.certificates().stream()
-                                                .filter(c ->
-                                                        c.identity().startsWith("operator/")
-                                                                && !names.contains(c.name()))
+                                                .filter(c -> c.identity().startsWith("operator/"))
                                                 .toList())
                         .value(),
+                visit.recent("roles", Duration.ofSeconds(30), AccessPage::rolesAt).value(),
                 visit
                         .recent(
                                 "sign-on",
@@ -60,6 +62,12 @@ public record AccessPage(
                 visit.field("skip").matches("\\d{1,6}")
                         ? Integer.parseInt(visit.field("skip"))
                         : 0);
+    }
+
+    private static Map<String, String> rolesAt(NodeApi api) {
+        return api.resources(Resource.Type.OPERATOR.word()).stream()
+                .map(r -> OperatorResource.of(r.toResource()))
+                .collect(Collectors.toMap(OperatorResource::name, o -> o.rights().title()));
     }
 
     /** People. */

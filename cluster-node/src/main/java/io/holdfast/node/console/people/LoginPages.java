@@ -4,8 +4,10 @@ import io.holdfast.node.api.Origin;
 import io.holdfast.node.console.Open;
 import io.holdfast.node.console.Pages;
 import io.holdfast.node.console.Visit;
+import io.holdfast.node.init.SignOn;
 import io.holdfast.node.people.Denied;
 import io.holdfast.node.people.SignIns;
+import io.holdfast.node.people.SingleSignOn;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MutableHttpResponse;
@@ -16,7 +18,10 @@ import java.net.InetAddress;
 /** Signing in and out. */
 @Pages
 public class LoginPages {
+    private static final String TRIP = "__Host-sign-on";
+
     private final Visitors visitors;
+    private final SingleSignOn provider;
 
     /**
      * What a form for signing in shows.
@@ -28,10 +33,11 @@ public class LoginPages {
 
     LoginPages(Visitors visitors) {
         this.visitors = visitors;
+        this.provider = new SingleSignOn(visitors.signIns);
     }
 
     private MutableHttpResponse<?> form(Visit visit, String error) {
-        return visit.page("people/login", new Form("", error));
+        return visit.page("people/login", new Form(provider.host().orElse(""), error));
     }
 
     @Open
@@ -43,7 +49,7 @@ public class LoginPages {
     @Open
     @Post("/login")
     HttpResponse<?> password(Visit visit) {
-        InetAddress from = visit.request().getRemoteAddress().getAddress();
+
         String browser = Visitors.cookie(visit.request(), Visitors.BROWSER);
         return Visitors.attempt(
                 visit,
@@ -53,7 +59,7 @@ public class LoginPages {
                                 visitors.signIns.password(
                                         visit.field("name"),
                                         visit.field("password"),
-                                        from,
+                                        from(visit),
                                         browser)),
                 error -> form(visit, error));
     }
@@ -105,6 +111,43 @@ public class LoginPages {
                                 visitors.own(visit)
                                         .choose(visit.field("pass"), Visitors.chosen(visit))),
                 error -> first(visit, error));
+    }
+
+    @Open
+    @Get("/login/sso")
+    HttpResponse<?> leave(Visit visit) {
+        String console = "https://" + visit.request().getHeaders().get("Host");
+        return Visitors.attempt(
+                visit,
+                () -> {
+                    SingleSignOn.Departure to =
+                            provider.leave(console, visit.field("back"), from(visit));
+                    return HttpResponse.status(HttpStatus.SEE_OTHER)
+                            .header("Location", to.address())
+                            .cookie(Visitors.cookie(TRIP, to.trip()).maxAge(SingleSignOn.AWAY));
+                },
+                error -> form(visit, error));
+    }
+
+    @Open
+    @Get(SignOn.WAY_BACK)
+    HttpResponse<?> arrive(Visit visit) {
+        String trip = Visitors.cookie(visit.request(), TRIP);
+        return Visitors.attempt(
+                visit,
+                () -> {
+                    SingleSignOn.Arrival came =
+                            provider.arrive(
+                                    trip, visit.field("state"), visit.field("code"), from(visit));
+                    return Visitors.signedIn(
+                            visit.go(came.back()).cookie(Visitors.cookie(TRIP, "").maxAge(0)),
+                            came.in());
+                },
+                error -> form(visit, error));
+    }
+
+    private static InetAddress from(Visit visit) {
+        return visit.request().getRemoteAddress().getAddress();
     }
 
     @Post("/logout")

@@ -1,0 +1,258 @@
+package io.holdfast.node.people;
+
+import com.google.common.base.Ascii;
+import com.google.common.hash.Hashing;
+import io.holdfast.node.init.Account;
+import io.holdfast.node.init.Seal;
+import io.holdfast.node.init.SignOn;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.JsonView;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.stream.Collectors;
+
+/**
+ * Signs people in by OpenID Connect: the code flow with PKCE, state and nonce. The provider is asked only while somebody does that, and nothing of
+ * it is kept, so nothing else depends on it. Thread-safe; blocks.
+ */
+public final class SingleSignOn {
+    /** For how long somebody may be at the provider. */
+    public static final Duration AWAY = Duration.ofMinutes(15);
+
+    private static final String TRIP = "trip to ";
+    private static final int AT_ONCE = 8;
+    private static final int FREE_CALLS = 60;
+    private static final int LONGEST_BACK = 1_000;
+
+    private final SignIns signIns;
+    private final OpenSessions sessions;
+    private final Semaphore calls = new Semaphore(AT_ONCE);
+    private final Tries tries = new Tries(FREE_CALLS);
+
+    /** Where the browser goes, and the cookie that it has to come back with. */
+    public record Departure(String address, String trip) {}
+
+    /** Who came back, and to which page. */
+    public record Arrival(SignIns.In in, String back) {}
+
+    private interface Talk<T> {
+        T with(ProviderLine line, JsonView discovered) throws IOException;
+    }
+
+    /** That of a node. */
+    public SingleSignOn(SignIns signIns) {
+        this.signIns = signIns;
+        this.sessions = signIns.sessions;
+    }
+
+    /** The provider's host, if there is one. */
+    public Optional<String> host() {
+        return sessions.register
+                .signOn()
+                .map(provider -> SignOn.address(provider.issuer()).getHost());
+    }
+
+    private SignOn provider() throws Denied {
+        return sessions.register
+                .signOn()
+                .orElseThrow(() -> new Denied("This cluster has no single sign-on."));
+    }
+
+    /** @param console {@code https://HOST:PORT}, as the browser knows it; the provider checks that */
+    public Departure leave(String console, String back, InetAddress from) throws Denied {
+        SignOn provider = provider();
+        URI at =
+                talk(
+                        provider,
+                        from,
+                        (_, discovered) ->
+                                SignOn.address(discovered.string("authorization_endpoint")));
+        Seal verifier = Seal.random(sessions.notes.random());
+        String challenge =
+                Base64.getUrlEncoder()
+                        .withoutPadding()
+                        .encodeToString(
+                                Hashing.sha256()
+                                        .hashString(verifier.print(), StandardCharsets.US_ASCII)
+                                        .asBytes());
+        String query =
+                form(
+                        Map.of(
+                                "response_type",
+                                "code",
+                                "scope",
+                                "openid profile email",
+                                "client_id",
+                                provider.client(),
+                                "redirect_uri",
+                                console + SignOn.WAY_BACK,
+                                "state",
+                                verifier.mark("state"),
+                                "nonce",
+                                verifier.mark("nonce"),
+                                "code_challenge",
+                                challenge,
+                                "code_challenge_method",
+                                "S256"));
+        return new Departure(
+                at.toASCIIString() + (at.getRawQuery() == null ? "?" : "&") + query,
+                sessions.notes.write(
+                        TRIP + provider.binding(),
+                        AWAY,
+                        verifier.print(),
+                        console,
+                        back.length() > LONGEST_BACK ? "" : back));
+    }
+
+    /** Judges what a browser brings back. */
+    public Arrival arrive(String trip, String state, String code, InetAddress from) throws Denied {
+        Optional<Account> account = Optional.empty();
+        try {
+            SignOn provider = provider();
+            Notes.Note note =
+                    sessions.notes
+                            .read(TRIP + provider.binding(), trip)
+                            .filter(n -> verifier(n).mark("state").equals(state))
+                            .orElseThrow(() ->
+                                    new Denied(
+                                            "That sign-in took too long, or was begun in another browser. Try again."));
+            if (code.isEmpty()) {
+                throw new Denied("The provider has not let you in.");
+            }
+            IdToken token =
+                    talk(
+                            provider,
+                            from,
+                            (line, discovered) -> redeem(provider, note, code, line, discovered));
+            account =
+                    sessions.register.everybody().stream()
+                            .filter(a -> isOf(a, token, provider))
+                            .findFirst();
+            Account own =
+                    account.orElseThrow(() ->
+                            new Denied(
+                                    "The provider knows you as "
+                                            + token.who()
+                                            + ", who is no user here. Ask an administrator to add you."));
+            Seal opener =
+                    provider.opener(own, token.key(), sessions.nodesKey)
+                            .orElseThrow(() ->
+                                    new Denied(
+                                            "Your account was made for another provider, or that has not sent its key. Ask for: holdfast user set "
+                                                    + own.name()
+                                                    + " --sso WHO"));
+            tries.forget(Throttle.source(from));
+            return new Arrival(
+                    signIns.admit(own, opener, "single sign-on as " + token.who()), note.word(2));
+        } catch (Denied e) {
+            throw signIns.refused(account, e);
+        }
+    }
+
+    private static Seal verifier(Notes.Note trip) {
+        return Seal.parse(trip.word(0)).orElseThrow();
+    }
+
+    private static boolean isOf(Account account, IdToken token, SignOn provider) {
+        String who = account.field(Account.DETAIL);
+        return account.way().needsProvider()
+                && (provider.knowsByMail()
+                        ? Ascii.equalsIgnoreCase(who, token.who())
+                        : who.equals(token.who()));
+    }
+
+    private IdToken redeem(
+            SignOn provider, Notes.Note trip, String code, ProviderLine line, JsonView discovered)
+            throws IOException {
+        Map<String, String> fields =
+                new HashMap<>(
+                        Map.of(
+                                "grant_type",
+                                "authorization_code",
+                                "code",
+                                code,
+                                "redirect_uri",
+                                trip.word(1) + SignOn.WAY_BACK,
+                                "code_verifier",
+                                trip.word(0)));
+        Optional<String> basic =
+                provider.openSecret(sessions.nodesKey)
+                        .map(secret ->
+                                "Basic "
+                                        + Base64.getEncoder()
+                                                .encodeToString(
+                                                        (part(provider.client())
+                                                                        + ":"
+                                                                        + part(secret))
+                                                                .getBytes(StandardCharsets.UTF_8)));
+        if (basic.isEmpty()) {
+            fields.put("client_id", provider.client());
+        }
+        String token =
+                Json.parse(line.post(discovered.string("token_endpoint"), form(fields), basic))
+                        .view()
+                        .string("id_token");
+        return IdToken.check(
+                token,
+                line.get(discovered.string("jwks_uri")),
+                provider,
+                verifier(trip).mark("nonce"),
+                sessions.notes.clock().instant());
+    }
+
+    /** Strangers can cause this, so it is bounded: for each of them, and for all. */
+    private <T> T talk(SignOn provider, InetAddress from, Talk<T> talk) throws Denied {
+        var _ = tries.begin(Throttle.source(from), sessions.notes.clock().instant());
+        if (!calls.tryAcquire()) {
+            throw new Denied(
+                    "Too many wait for the provider. Try again, or sign in with a password.", true);
+        }
+        try (ProviderLine line = new ProviderLine(provider)) {
+            JsonView discovered =
+                    Json.parse(
+                                    line.get(
+                                            provider.issuer().replaceFirst("/$", "")
+                                                    + "/.well-known/openid-configuration"))
+                            .view();
+            if (!discovered.string("issuer").equals(provider.issuer())) {
+                throw new IOException(
+                        "it calls itself " + Ascii.truncate(discovered.string("issuer"), 200, "…"));
+            }
+            return talk.with(line, discovered);
+        } catch (IOException | FormatException e) {
+            String why =
+                    e instanceof FormatException wrong
+                            ? "its answer lacks " + wrong.expected()
+                            : e.getMessage();
+            throw new Denied(
+                    "Single sign-on at "
+                            + provider.issuer()
+                            + " has failed: "
+                            + why
+                            + ". Users with a password can sign in all the same.");
+        } finally {
+            calls.release();
+        }
+    }
+
+    private static String form(Map<String, String> fields) {
+        return fields.entrySet().stream()
+                .map(e -> e.getKey() + "=" + part(e.getValue()))
+                .sorted()
+                .collect(Collectors.joining("&"));
+    }
+
+    private static String part(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8);
+    }
+}

@@ -1,0 +1,80 @@
+package io.holdfast.node.people;
+
+import io.holdfast.node.init.SignOn;
+import io.holdfast.standard.FormatException;
+import io.micronaut.context.ApplicationContext;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+class IdTokenTest {
+    @Test
+    void onlyTheProvidersWordForThisSignInCounts() throws Exception {
+        try (MockProvider mock = new MockProvider()) {
+            SignOn provider = new SignOn(mock.issuer, MockProvider.CLIENT, "", "email", "hf", "");
+            Function<String, IdToken> check =
+                    text ->
+                            IdToken.check(
+                                    text,
+                                    mock.keys(),
+                                    provider,
+                                    "n",
+                                    InstantSource.system().instant());
+            String good = mock.token("n", Map.of("hf", "k"));
+            assertThat(check.apply(good)).isEqualTo(new IdToken("ada@acme.example", "k"));
+
+            Map<String, Map<String, Object>> wrong =
+                    Map.of(
+                            "issuer",
+                            Map.of("iss", mock.issuer + "2"),
+                            "audience",
+                            Map.of("aud", "wiki"),
+                            "authorized",
+                            Map.of("aud", List.of("wiki", MockProvider.CLIENT)),
+                            "party",
+                            Map.of("azp", "wiki"),
+                            "an end",
+                            Map.of("exp", 1_000),
+                            "a beginning",
+                            Map.of("nbf", 99_999_999_999L),
+                            "nonce",
+                            Map.of("nonce", "m"),
+                            "email_verified",
+                            Map.of("email_verified", false),
+                            "claim email",
+                            Map.of("email", 7));
+            for (var one : wrong.entrySet()) {
+                String token = mock.token("n", one.getValue());
+                assertThatThrownBy(() -> check.apply(token))
+                        .isInstanceOf(FormatException.class)
+                        .hasMessageContaining(one.getKey());
+            }
+
+            String[] parts = good.split("\\.", -1);
+            String eve = mock.token("n", Map.of("email", "eve@acme.example")).split("\\.", -1)[1];
+            String algorithmNone = "eyJhbGciOiJub25lIn0";
+            for (String forged :
+                    List.of(
+                            parts[0] + "." + eve + "." + parts[2],
+                            algorithmNone + "." + eve + ".",
+                            "")) {
+                assertThatThrownBy(() -> check.apply(forged)).hasMessageContaining("signature");
+            }
+        }
+    }
+
+    @Test
+    void noContextHasABeanOfTheLibrary() {
+        try (ApplicationContext context =
+                ApplicationContext.builder().deduceEnvironment(false).start()) {
+            assertThat(context.getAllBeanDefinitions())
+                    .extracting(bean -> bean.getClass().getName())
+                    .isNotEmpty()
+                    .noneMatch(name -> name.startsWith("io.micronaut.security"));
+        }
+    }
+}
