@@ -12,7 +12,6 @@ import io.holdfast.chaos.cluster.Training;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -28,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class EnrolmentIT {
     @TempDir Path temp;
+    private Installation installation;
     private Path home;
     private Path context;
     private String passphrase;
@@ -36,12 +36,7 @@ class EnrolmentIT {
     @AfterEach
     void stop() throws IOException {
         processes.close();
-        try (Stream<Path> pids = Files.find(temp, 4, (p, _) -> p.endsWith("agent.pid"))) {
-            for (Path pid : pids.toList()) {
-                ProcessHandle.of(Long.parseLong(Files.readString(pid).strip()))
-                        .ifPresent(ProcessHandle::destroyForcibly);
-            }
-        }
+        installation.close();
     }
 
     @Test
@@ -55,7 +50,8 @@ class EnrolmentIT {
                         + Files.writeString(temp.resolve("passphrase"), "correct horse\n");
         Path source = Files.createDirectory(temp.resolve("source"));
         Files.writeString(source.resolve("plan"), "of the first week");
-        install();
+        installation = new Installation(temp);
+        home = installation.home;
         done("init " + local + " --name acme --local 127.61.1.1" + passphrase);
         context = local.resolve("operator/context.json");
         start(local, "l1");
@@ -141,47 +137,13 @@ class EnrolmentIT {
         assertThat(dr.resolve("nodes/d1/data/role.json")).content().contains("ACTIVE");
     }
 
-    /** An installation whose packed agent runs the one of this build. */
-    private void install() throws Exception {
-        home = temp.resolve("installation");
-        List<String> agent = new Programs(temp).agent("");
-        Path launcher =
-                Files.createDirectories(home.resolve("holdfast-agent/bin"))
-                        .resolve("holdfast-agent");
-        Files.writeString(
-                launcher,
-                "#!/bin/sh\nexec '"
-                        + agent.getFirst()
-                        + "' \"-Dholdfast.home=${0%/bin/*}\" '"
-                        + String.join("' '", agent.subList(1, agent.size() - 2))
-                        + "' \"$@\"\n");
-        assertThat(
-                        new ProcessBuilder(
-                                        "sh",
-                                        "-c",
-                                        "chmod +x */bin/* && mkdir share && tar czf share/holdfast-agent-linux-x64.tar.gz holdfast-agent")
-                                .directory(home.toFile())
-                                .start()
-                                .waitFor())
-                .isZero();
-    }
-
     private void start(Path cluster, String node) throws IOException {
         processes.start(
                 node, new Programs(cluster).server(node, "-Dholdfast.home=" + home), cluster);
     }
 
     private String paste(JsonNode invited, String machine, int exit) throws Exception {
-        ProcessBuilder shell =
-                new ProcessBuilder("sh", "-c", invited.findValue("line").asText())
-                        .redirectErrorStream(true);
-        shell.environment()
-                .put("HOLDFAST_AGENT_HOME", temp.resolve(machine + "/program").toString());
-        shell.environment().put("HOLDFAST_AGENT_DIR", temp.resolve(machine + "/agents").toString());
-        Process pasted = shell.start();
-        String said = new String(pasted.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(pasted.waitFor()).as(said).isEqualTo(exit);
-        return said;
+        return installation.paste(invited.findValue("line").asText(), machine, exit);
     }
 
     private String joining(JsonNode invited, Path dir) throws IOException {

@@ -1,0 +1,310 @@
+package io.holdfast.chaos.drill;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.microsoft.playwright.PlaywrightException;
+import com.microsoft.playwright.options.RequestOptions;
+import io.holdfast.chaos.cluster.ClusterProcesses;
+import io.holdfast.chaos.cluster.InProcess;
+import io.holdfast.chaos.cluster.Programs;
+import io.holdfast.chaos.cluster.Training;
+import io.holdfast.chaos.workload.TreeChanges;
+import io.holdfast.node.console.Links;
+import io.holdfast.node.console.Menu;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A cluster's life with a browser's keyboard alone: after {@code init} no command changes anything. Real processes, and a real
+ * {@link Chromium}, which judges each page on the way.
+ */
+class ConsoleIT {
+    private static final String LOCAL = "127.66.1.1";
+    private static final String DR = "127.66.2.1";
+    private static final String PASSWORD = "seven quiet owls at dusk";
+    private static final String MARKUP = "\"><img src=x onerror=alert(1)>";
+    private static final String FILE = "payroll " + MARKUP;
+
+    @TempDir Path temp;
+    private ClusterProcesses processes;
+    private Installation installation;
+    private Chromium browser;
+    private String user;
+
+    @Test
+    void aClientIsSetUpAFileRestoredLocalLostAndTheWayHomeFound() throws Exception {
+        Training.prepare(System.out::println);
+        try (var _ = browser = new Chromium();
+                var _ = installation = new Installation(temp);
+                var _ = processes = new ClusterProcesses(temp.resolve("logs"), () -> {})) {
+            try {
+                begin();
+                addClient();
+                restore("restore");
+                lookAround();
+                loseLocal();
+                restore("restore-at-dr");
+                goHome();
+                tryAsViewer();
+                assertThat(browser.faults).isEmpty();
+            } catch (AssertionError | RuntimeException e) {
+                processes
+                        .names()
+                        .forEach(node -> processes.tail(node, 150).forEach(System.out::println));
+                System.out.println("Faults so far: " + browser.faults);
+                throw e;
+            }
+        }
+    }
+
+    private void begin() throws Exception {
+        Path passphrase = Files.writeString(temp.resolve("passphrase"), "correct horse\n");
+        JsonNode made =
+                holdfast(
+                        "init %s --name acme --local %s --dr %s --passphrase-file %s"
+                                .formatted(temp.resolve("cluster"), LOCAL, DR, passphrase));
+        user = made.get("user").asText();
+        start("l1");
+        start("d1");
+        String link = made.get("link").asText();
+        awaitServed(link, "New password");
+        choosePassword(link);
+        browser.await(browser.control("Add a client"));
+        browser.look("start-new");
+        walk("empty", List.of("/jobs", "/clients", "/restore"));
+    }
+
+    private void addClient() throws Exception {
+        Path source = Files.createDirectory(temp.resolve("srv"));
+        Files.writeString(source.resolve(FILE), "of November");
+        TreeChanges.writeRandom(source.resolve("orders.db"), 20_000_000, 1);
+        browser.open("/start");
+        browser.press("Add a client");
+        browser.await("Which system");
+        browser.type("Name", "db1");
+        browser.type("Folders", source.toString());
+        browser.type("Address", "127.66.1.2");
+        browser.type("DR address", "127.66.2.2");
+        browser.tabTo(browser.field("Critical"));
+        browser.page.keyboard().press("Space");
+        browser.look("add-client");
+        browser.press("Add the client");
+        browser.await("db1 waits for its agent");
+        browser.look("waits-for-agent");
+        for (String site : List.of("dr", "local")) {
+            installation.paste(
+                    browser.page.locator("#agent-" + site + " code").first().textContent(),
+                    site,
+                    0);
+        }
+        browser.press("Back up now");
+        browser.await("db1 is backed up");
+        browser.open("/");
+        browser.await("Your client can be restored at both sites");
+    }
+
+    private void restore(String name) throws IOException {
+        browser.open("/restore");
+        browser.type("Name of a file", "payroll");
+        browser.press("Find");
+        browser.await("1 found");
+        browser.look(name + "-found");
+        browser.press("payroll");
+        browser.await("db1, as it was");
+        browser.look(name + "-versions");
+        browser.press("Continue");
+        browser.await("Where should it go");
+        browser.type("Folder", temp.resolve(name).toString());
+        browser.look(name + "-where");
+        browser.press("Continue");
+        browser.await(browser.control("Restore 1 file"));
+        browser.look(name + "-review");
+        browser.press("Restore 1 file");
+        browser.await(browser.control("See the job"));
+        browser.look(name + "-done");
+        try (Stream<Path> back = Files.walk(temp.resolve(name))) {
+            assertThat(back.filter(path -> path.endsWith(FILE)).findFirst().orElseThrow())
+                    .hasContent("of November");
+        }
+        browser.press("See the job");
+
+        browser.look(name + "-job");
+    }
+
+    private void lookAround() {
+        browser.open("/dr");
+        browser.press("Rehearse now");
+        browser.await(browser.page.locator("a[href^='/dr/rehearsals/']"));
+        walk("normal", Menu.ITEMS.stream().map(Menu.Item::path).toList());
+        walk(
+                "normal",
+                List.of("/clients/db1", "/account", "/restore?client=db1", "/do/client/set?0=db1"));
+        assertThat(browser.open(Links.client(MARKUP))).isEqualTo(404);
+        browser.look("not-found");
+        browser.page.keyboard().press("/");
+        browser.page.keyboard().type("db1");
+        browser.await(browser.page.getByText("Files called db1"));
+        browser.page.keyboard().press("Enter");
+        browser.page.waitForURL("**/clients/db1");
+    }
+
+    private void loseLocal() throws Exception {
+        processes.kill(List.of("l1"));
+        // The page that was open says that it is old, and where else to go.
+        browser.await(browser.page.locator("#age a"));
+        browser.look("node-gone");
+        browser.tabTo(browser.page.locator("#age a"));
+        browser.page.keyboard().press("Enter");
+        browser.await("Sign in");
+        signIn("not " + PASSWORD);
+        browser.await(browser.page.locator("[role=alert]"));
+        browser.look("login-failed");
+        signIn(PASSWORD);
+        browser.await(browser.control("Take over at DR$"));
+        browser.look("takeover");
+        browser.type("Type the name", "acme");
+        browser.press("Take over at DR");
+        browser.await("DR has taken over");
+        browser.look("taken-over");
+        walk("at-dr", List.of("/", "/dr", "/cluster", "/storage"));
+        for (Menu.Item item : Menu.ITEMS) {
+            assertThat(browser.open(item.path())).as(item.name()).isEqualTo(200);
+        }
+    }
+
+    private void goHome() throws IOException {
+        browser.open("/dr");
+        start("l1");
+        browser.await("Local is back, and can take over again");
+        browser.look("way-home");
+        browser.type("Type the name", "acme");
+        browser.press("Switch over to local");
+        browser.await("The cluster is home again");
+        browser.look("home");
+        browser.open("https://" + LOCAL + ":8444/");
+        browser.await("Your client can be restored at both sites");
+        browser.open("/audit?text=fail+over");
+        assertThat(browser.page.locator("main tbody").innerText()).contains(user);
+    }
+
+    /** A viewer is made, opens every page, and sends each form that the administrator has seen, with her own token. */
+    private void tryAsViewer() throws IOException {
+        browser.open("/do/user/add?0=vera&role=viewer");
+        browser.type("[^.]*[Pp]assphrase", "correct horse");
+        browser.press(browser.page.locator("h1").innerText());
+        browser.await(": done");
+        String link =
+                Pattern.compile("https://\\S+/login/first\\S+")
+                        .matcher(browser.page.locator("main").innerText())
+                        .results()
+                        .findFirst()
+                        .orElseThrow()
+                        .group();
+        browser.open("/account");
+        browser.press("Sign out");
+        choosePassword(link);
+        for (Menu.Item item : Menu.ITEMS) {
+            assertThat(browser.open(item.path())).as(item.name()).isLessThan(500);
+        }
+        browser.open("/account");
+        String token =
+                "csrf=" + Links.part(browser.page.locator("[name=csrf]").first().inputValue());
+        Map<String, String> forms = new TreeMap<>(browser.forms);
+        forms.keySet().removeIf(to -> to.matches(".*/(login|logout|account).*"));
+        assertThat(forms.keySet().toString())
+                .contains("/takeover", "/dr/switchover", "/restore/", "/start/client");
+        forms.forEach((to, fields) ->
+                assertThat(
+                                browser.page
+                                        .request()
+                                        .post(
+                                                to.replace(DR, LOCAL),
+                                                RequestOptions.create()
+                                                        .setHeader(
+                                                                "Content-Type",
+                                                                "application/x-www-form-urlencoded")
+                                                        .setData(
+                                                                fields.replaceAll(
+                                                                        "csrf=[^&]*", token)))
+                                        .text())
+                        .as(to)
+                        .doesNotContain("of another session", "This is a bug", "Sign in to"));
+        JsonNode done =
+                holdfast(
+                        "audit list --who vera --result done --context "
+                                + temp.resolve("cluster/operator/context.json"));
+        assertThat(done.findValuesAsText("action"))
+                .isNotEmpty()
+                .allMatch(action -> action.matches("log in|.*(password|own account).*"));
+    }
+
+    private static JsonNode holdfast(String command) throws IOException {
+        StringWriter out = new StringWriter();
+        assertThat(
+                        new InProcess()
+                                .run(
+                                        new PrintWriter(out),
+                                        new PrintWriter(System.err, true),
+                                        (command + " --json").split(" ")))
+                .as("%s", out)
+                .isZero();
+        return new ObjectMapper().readTree(out.toString());
+    }
+
+    private void choosePassword(String link) {
+        browser.open(link);
+        browser.look("first-password");
+        browser.type("New password", PASSWORD);
+        browser.type("Once more", PASSWORD);
+        browser.press("Set it");
+    }
+
+    private void signIn(String password) {
+        browser.type("Name", user);
+        browser.type("Password", password);
+        browser.press("Sign in");
+    }
+
+    private void walk(String state, List<String> paths) {
+        for (String path : paths) {
+            assertThat(browser.open(path)).as(path).isEqualTo(200);
+            browser.look(state + path.replaceAll("\\W+", "-"));
+        }
+    }
+
+    private void start(String node) throws IOException {
+        Path cluster = temp.resolve("cluster");
+        processes.start(
+                node,
+                new Programs(cluster).server(node, "-Dholdfast.home=" + installation.home),
+                cluster);
+    }
+
+    private void awaitServed(String address, String words) throws InterruptedException {
+        for (int left = 300; ; left--) {
+            String said;
+            try {
+                said = browser.page.request().get(address).text();
+            } catch (PlaywrightException e) {
+                said = e.getMessage();
+            }
+            if (said.contains(words)) {
+                return;
+            }
+            assertThat(left).as(said).isPositive();
+            Thread.sleep(500);
+        }
+    }
+}
