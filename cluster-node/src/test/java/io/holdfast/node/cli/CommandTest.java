@@ -150,6 +150,8 @@ class CommandTest {
             for (Resource resource : SeedFile.read(cluster.resolve("resources.json"))) {
                 node.resources.add(ResourceView.of(resource, 1));
             }
+            // These nodes serve no accounts: see PeopleTest.
+            node.resources.removeIf(r -> r.type().equals(Resource.Type.ACCOUNT.word()));
         }
     }
 

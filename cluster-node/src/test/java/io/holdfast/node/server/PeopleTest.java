@@ -132,7 +132,7 @@ class PeopleTest {
                     .contains("operator/admin");
             assertThat(admin.get(LOCAL + "/access").body())
                     .contains("password and second factor", "ada@acme.example");
-            await(() -> holdfast("audit list --json").contains("password and code"));
+            await(() -> holdfast("audit list --json").contains("single sign-on as ada"));
             withoutALeader(admin, spare);
         }
     }
