@@ -35,7 +35,7 @@
     <div class="stack">
       <div><p><b>Planned, both sites well.</b> Loses nothing.@if(phase != Phase.LEVEL) ${phase == Phase.UNSIGNED ? "Not before the report is signed." : "Not before DR is in sync."}@endif</p>
         @if(may && phase == Phase.LEVEL)<p class="space"><a class="btn" href="/dr?show=move#move">@template.kit.i("dr")Switch over to DR …</a></p>@endif</div>
-      <div><p><b>Local is lost.</b> @if(sites.view().automatic())DR takes over by itself, if the <a href="/cluster">witness</a> answers. If not, open@else Open@endif the console of a DR node: it shows one page and one button. See it now, while you are awake, and keep its address.</p>
+      <div><p><b>If local is lost:</b> @if(sites.view().automatic())DR takes over by itself, if the <a href="/cluster">witness</a> answers. If not, open@else Open@endif the console of a DR node: it shows one page and one button. See it now, while you are awake, and keep its address.</p>
         @template.dr.consoles(sites.passive(), "/takeover")
         @if(sites.active().contacts().isEmpty())<p class="space">That page does not know whom to call at local.
           @if(may)<a href="/do/contact/add?site=local&amp;back=/dr">Add a phone number …</a>@endif</p>@endif</div>

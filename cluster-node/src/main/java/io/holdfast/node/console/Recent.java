@@ -24,7 +24,7 @@ final class Recent {
     static final Duration USELESS = Duration.ofMinutes(1);
 
     private static final Duration FIRST = Duration.ofSeconds(15);
-    private static final int MOST = 256;
+    private static final int MOST = 128;
 
     private record Key(String person, String question) {}
 
@@ -33,7 +33,7 @@ final class Recent {
             CacheBuilder.newBuilder()
                     .maximumSize(MOST)
                     .expireAfterAccess(Duration.ofMinutes(10))
-                    .softValues()
+                    
                     .<Key, Slot>build()
                     .asMap();
 
