@@ -23,7 +23,7 @@
     </form>
   </section>
   <section class="block"><header><h2>Automatic failover</h2>
-    @if(status.autoFailover() != null)@template.kit.cli(Links.command("auto-failover", (takeover.equals("off")) ? "off" : "on --requires " + takeover))@endif</header>
+    @if(status.autoFailover() != null)@template.kit.cli(takeover.equals("off") ? "holdfast auto-failover off" : Links.command("auto-failover", "on", "--requires", takeover))@endif</header>
     @if(status.autoFailover() == null)
       <p><b>Off: there is no witness.</b> Two sites alone cannot tell a lost site from a cut line, so a person decides. With a small node at a third place, DR can take over by itself.</p>
       @if(admin)!{var lacks = status.replication().equals("NONE") ? "dr" : "witness";}

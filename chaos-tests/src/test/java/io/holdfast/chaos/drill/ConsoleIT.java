@@ -111,6 +111,10 @@ class ConsoleIT {
         }
         browser.press("Back up now");
         browser.await("db1 is backed up");
+        browser.open("/clients/db1");
+        browser.press("Back up now");
+        browser.await("is safe at both sites");
+        browser.look("job");
         browser.open("/");
         browser.await("Your client can be restored at both sites");
     }
@@ -174,6 +178,10 @@ class ConsoleIT {
         signIn(PASSWORD);
         browser.await(browser.control("Take over at DR$"));
         browser.look("takeover");
+        // The node checks the word, too.
+        browser.type("Type the name", "acne");
+        browser.control("Take over at DR").evaluate("button => button.form.submit()");
+        browser.await(browser.page.locator("#word[aria-invalid]"));
         browser.type("Type the name", "acme");
         browser.press("Take over at DR");
         browser.await("DR has taken over");
@@ -197,6 +205,8 @@ class ConsoleIT {
         browser.await("Your client can be restored at both sites");
         browser.open("/audit?text=fail+over");
         assertThat(browser.page.locator("main tbody").innerText()).contains(user);
+        browser.press("Verify every copy");
+        browser.await("whole at every node");
     }
 
     /** A viewer is made, opens every page, and sends each form that the administrator has seen, with her own token. */

@@ -39,6 +39,7 @@ public final class Visit {
     private static final Duration PERSON_WAITS = Duration.ofMillis(30);
     private static final Duration SCRIPT_WAITS = Duration.ofMillis(1_500);
 
+    private final long began = System.nanoTime();
     private final Desk desk;
     private final HttpRequest<?> request;
     private final Optional<Person> person;
@@ -182,12 +183,18 @@ public final class Visit {
                                 name(),
                                 question,
                                 fresh,
-                                isRefresh() ? SCRIPT_WAITS : PERSON_WAITS,
+                                (isRefresh() ? SCRIPT_WAITS : PERSON_WAITS)
+                                        .minusNanos(System.nanoTime() - began),
                                 () -> ask.apply(api));
         if (answer.at().isBefore(wanted) && (behind == null || answer.at().isBefore(behind))) {
             behind = answer.at();
         }
         return answer;
+    }
+
+    /** How old an answer about all clients may be. What it costs grows with them: with few it is always new. */
+    public Duration fresh() {
+        return Duration.ofMillis(Math.clamp(30L * status().clients().size(), 500, 30_000));
     }
 
     /** The time of the oldest answer on this page that is older than was wanted. */

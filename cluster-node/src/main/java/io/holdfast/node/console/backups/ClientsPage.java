@@ -9,7 +9,6 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.console.Visit;
 import io.holdfast.node.console.Words;
 import io.holdfast.standard.ClientResource;
-import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -29,15 +28,10 @@ public record ClientsPage(
     static ClientsPage of(Visit visit) {
         return new ClientsPage(
                 Query.of(visit, "/clients", "q", "show", "skip"),
-                visit.recent("history", fresh(visit), api -> api.history(HistoryApi.Period.MONTH))
+                visit.recent("history", visit.fresh(), api -> api.history(HistoryApi.Period.MONTH))
                         .value(),
                 resources(visit.api()),
                 !visit.status().replication().equals("NONE"));
-    }
-
-    /** How old a history may be. What it costs grows with the clients: with few it is always new. */
-    static Duration fresh(Visit visit) {
-        return Duration.ofMillis(Math.clamp(30L * visit.status().clients().size(), 500, 30_000));
     }
 
     static Map<String, ResourceView> resources(NodeApi api) {

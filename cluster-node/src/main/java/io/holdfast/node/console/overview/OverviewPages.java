@@ -40,15 +40,15 @@ class OverviewPages {
                                 visit,
                                 unknown,
                                 "history",
-                                1,
+                                visit.fresh(),
                                 api -> api.history(HistoryApi.Period.MONTH)),
                         status.openJobs() == 0
                                 ? List.of()
                                 : ask(
                                                 visit,
                                                 unknown,
-                                                "running",
-                                                1,
+                                                "overview running",
+                                                Duration.ofSeconds(1),
                                                 api ->
                                                         api.jobs(
                                                                 new Requests.JobFilter(
@@ -56,9 +56,19 @@ class OverviewPages {
                                                                         JobView.State.OPEN,
                                                                         RUNNING)))
                                         .orElse(List.of()),
-                        ask(visit, unknown, "stores", 10, NodeApi::storeForecasts)
+                        ask(
+                                        visit,
+                                        unknown,
+                                        "overview stores",
+                                        Duration.ofSeconds(30),
+                                        NodeApi::storeForecasts)
                                 .orElse(List.of()),
-                        ask(visit, unknown, "rehearsals", 30, api -> api.outlook().rehearsals()),
+                        ask(
+                                visit,
+                                unknown,
+                                "overview rehearsals",
+                                Duration.ofSeconds(30),
+                                api -> api.outlook().rehearsals()),
                         List.copyOf(unknown)));
     }
 
@@ -66,12 +76,10 @@ class OverviewPages {
             Visit visit,
             Set<String> unknown,
             String what,
-            int freshSeconds,
+            Duration fresh,
             Function<NodeApi, T> question) {
         try {
-            return Optional.of(
-                    visit.recent("overview " + what, Duration.ofSeconds(freshSeconds), question)
-                            .value());
+            return Optional.of(visit.recent(what, fresh, question).value());
         } catch (ApiException e) {
             if (!e.isForbidden()) {
                 unknown.add(e.getMessage());
