@@ -1,11 +1,5 @@
 package io.holdfast.catalog;
 
-import io.holdfast.catalog.proto.v1.AddHistoryRequest;
-import io.holdfast.catalog.proto.v1.ClientPieces;
-import io.holdfast.catalog.proto.v1.HistoryRun;
-import io.holdfast.catalog.proto.v1.HistorySum;
-import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
-import io.holdfast.catalog.proto.v1.StoreFill;
 import static io.holdfast.catalog.Rows.CLIENT;
 import static io.holdfast.catalog.Rows.FIRST;
 import static io.holdfast.catalog.Rows.ORIGIN;
@@ -19,6 +13,12 @@ import static io.holdfast.catalog.Rows.row;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.catalog.proto.v1.AddHistoryRequest;
+import io.holdfast.catalog.proto.v1.ClientPieces;
+import io.holdfast.catalog.proto.v1.HistoryRun;
+import io.holdfast.catalog.proto.v1.HistorySum;
+import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
+import io.holdfast.catalog.proto.v1.StoreFill;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;

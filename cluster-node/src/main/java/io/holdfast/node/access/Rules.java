@@ -1,5 +1,13 @@
 package io.holdfast.node.access;
 
+import static io.holdfast.standard.Permission.BACK_UP;
+import static io.holdfast.standard.Permission.EXPIRE;
+import static io.holdfast.standard.Permission.HOLD;
+import static io.holdfast.standard.Permission.MAINTAIN;
+import static io.holdfast.standard.Permission.MOVE;
+import static io.holdfast.standard.Permission.RESTORE;
+import static io.holdfast.standard.Permission.VIEW;
+
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.ClientView;
@@ -18,13 +26,6 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import static io.holdfast.standard.Permission.VIEW;
-import static io.holdfast.standard.Permission.RESTORE;
-import static io.holdfast.standard.Permission.BACK_UP;
-import static io.holdfast.standard.Permission.HOLD;
-import static io.holdfast.standard.Permission.EXPIRE;
-import static io.holdfast.standard.Permission.MAINTAIN;
-import static io.holdfast.standard.Permission.MOVE;
 
 /** The table of the {@link Gate}: who may make which call, by its method's name. What is not named is for administrators. */
 final class Rules {

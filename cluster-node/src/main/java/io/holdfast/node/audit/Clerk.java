@@ -108,7 +108,7 @@ public final class Clerk implements AutoCloseable {
             holdUp = "";
             return diskProblem.isEmpty();
         } catch (ApiException e) {
-            holdUp = e.getMessage();
+            holdUp = String.valueOf(e.getMessage());
         } catch (IOException | RuntimeException e) {
             failed(e);
         }

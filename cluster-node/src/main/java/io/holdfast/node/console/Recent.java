@@ -33,7 +33,6 @@ final class Recent {
             CacheBuilder.newBuilder()
                     .maximumSize(MOST)
                     .expireAfterAccess(Duration.ofMinutes(10))
-                    
                     .<Key, Slot>build()
                     .asMap();
 

@@ -1,5 +1,7 @@
 package io.holdfast.node.access;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.FindApi;
@@ -9,7 +11,6 @@ import io.holdfast.standard.Rights;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
 
 class FindScopeTest {
     @Test

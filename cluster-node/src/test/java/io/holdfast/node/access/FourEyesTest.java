@@ -1,31 +1,31 @@
 package io.holdfast.node.access;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ApprovalApi;
+import io.holdfast.node.api.ApprovalApi.State;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.console.approvals.QueuePage;
 import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.rest.FakeNodeApi;
+import io.holdfast.node.view.Needs;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.Site;
 import java.util.List;
 import java.util.UUID;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import io.holdfast.node.rest.FakeNodeApi;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-
-import io.holdfast.node.api.ApprovalApi.State;
-import io.holdfast.node.console.approvals.QueuePage;
-import io.holdfast.node.view.Needs;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.BeforeEach;
 
 class FourEyesTest {
     private static final Requests.Expire EXPIRE =

@@ -1,5 +1,8 @@
 package io.holdfast.node.access;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.holdfast.agent.pki.Keys;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.ClientView;
@@ -11,6 +14,7 @@ import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.init.RecordedKey;
 import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.standard.Resource;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -18,9 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import io.holdfast.node.rest.FakeNodeApi;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

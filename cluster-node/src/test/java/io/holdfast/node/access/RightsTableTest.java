@@ -1,13 +1,19 @@
 package io.holdfast.node.access;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
 import java.lang.reflect.Method;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,12 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.holdfast.node.rest.FakeNodeApi;
-
-import java.lang.reflect.ParameterizedType;
-import java.lang.reflect.RecordComponent;
-import java.lang.reflect.Type;
 
 /** Makes every call of the API with every role, for everything and within a scope, and compares with {@code ROLES.md}. */
 class RightsTableTest {

@@ -1,5 +1,8 @@
 package io.holdfast.node.access;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.holdfast.agent.tls.Revocations;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
@@ -11,6 +14,9 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.client.SignedRequest;
 import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.rest.FakeNodeApi;
+import io.holdfast.node.rest.TestPki;
+import io.holdfast.node.rest.TlsIdentity;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.standard.Deed;
@@ -26,12 +32,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import io.holdfast.node.rest.FakeNodeApi;
-import io.holdfast.node.rest.TestPki;
-import io.holdfast.node.rest.TlsIdentity;
-
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /** A real record behind gate and four eyes. Client www of group web owns the one job and piece; crit and noncrit are of group daily. */

@@ -1,5 +1,7 @@
 package io.holdfast.node.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.agent.pki.Credentials;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.ResourceView;
@@ -15,12 +17,10 @@ import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import java.nio.file.FileSystem;
 
 /** A fake node of a cluster acme behind real TLS, and its operator's folder in memory. */
 public final class HostedNode implements AutoCloseable {

@@ -1,5 +1,7 @@
 package io.holdfast.node.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Rights;
 import java.nio.file.Path;
@@ -12,8 +14,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 

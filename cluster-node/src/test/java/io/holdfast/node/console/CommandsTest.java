@@ -1,5 +1,8 @@
 package io.holdfast.node.console;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.cli.Invocation;
 import io.holdfast.standard.Rights;
@@ -8,8 +11,6 @@ import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 /** Whose a run is, and its bounds. */
 class CommandsTest {

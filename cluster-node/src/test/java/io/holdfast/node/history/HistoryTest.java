@@ -1,5 +1,8 @@
 package io.holdfast.node.history;
 
+import static io.holdfast.node.record.TestCluster.CRIT;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
@@ -42,8 +45,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
-import static io.holdfast.node.record.TestCluster.CRIT;
 
 /** Real catalog databases of two sites, and the record as a value. */
 class HistoryTest {

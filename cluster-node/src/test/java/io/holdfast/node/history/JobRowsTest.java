@@ -1,5 +1,12 @@
 package io.holdfast.node.history;
 
+import static io.holdfast.node.record.TestCluster.CRIT;
+import static io.holdfast.node.record.TestCluster.NONCRIT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.node.api.JobSearchApi.Found;
+import io.holdfast.node.api.JobSearchApi.Row;
+import io.holdfast.node.api.JobSearchApi.Search;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.record.TestCluster;
@@ -11,12 +18,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static io.holdfast.node.record.TestCluster.CRIT;
-import static io.holdfast.node.record.TestCluster.NONCRIT;
-import io.holdfast.node.api.JobSearchApi.Found;
-import io.holdfast.node.api.JobSearchApi.Row;
-import io.holdfast.node.api.JobSearchApi.Search;
 
 class JobRowsTest {
     private final TestCluster cluster = TestCluster.create();

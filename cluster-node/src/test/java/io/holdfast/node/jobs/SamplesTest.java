@@ -1,8 +1,9 @@
 package io.holdfast.node.jobs;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.node.api.JobSearchApi;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
 
 class SamplesTest {
     @Test

@@ -1,5 +1,7 @@
 package io.holdfast.node.people;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.agent.pki.Keys;
 import io.holdfast.node.init.Account;
 import io.holdfast.node.init.Keepsakes;
@@ -15,7 +17,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** What time ends, and what is used once. */
 class EndsTest {

@@ -1,5 +1,8 @@
 package io.holdfast.node.people;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.holdfast.node.init.SignOn;
 import io.holdfast.standard.FormatException;
 import io.micronaut.context.ApplicationContext;
@@ -8,8 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 class IdTokenTest {
     @Test

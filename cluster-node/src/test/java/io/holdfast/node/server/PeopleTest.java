@@ -1,5 +1,7 @@
 package io.holdfast.node.server;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.PeopleApi;
 import io.holdfast.node.cli.HoldfastCommand;
@@ -11,6 +13,9 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -21,18 +26,14 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.util.regex.Matcher;
-import org.junit.jupiter.api.Tag;
 
 /** People and scripts at the consoles of two real nodes, from the first link to the loss of the active site. */
 @Tag("slow")

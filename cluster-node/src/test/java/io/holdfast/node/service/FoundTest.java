@@ -1,5 +1,7 @@
 package io.holdfast.node.service;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.proto.v1.FindReply;
 import io.holdfast.agent.proto.v1.FindSummary;
@@ -8,6 +10,7 @@ import io.holdfast.agent.proto.v1.FoundVersion;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;
+import io.holdfast.node.api.FoundView.Cause;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.replication.state.JobRecord;
@@ -17,8 +20,6 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.holdfast.node.api.FoundView.Cause;
 
 class FoundTest {
     private final List<CatalogRecord> pieces =

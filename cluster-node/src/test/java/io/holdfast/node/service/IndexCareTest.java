@@ -1,5 +1,7 @@
 package io.holdfast.node.service;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Epoch;
@@ -10,7 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
 
 class IndexCareTest {
     private TestCluster cluster = TestCluster.create();

@@ -1,5 +1,7 @@
 package io.holdfast.node.service;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.holdfast.agent.AgentKeys;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.FileAttributes;
@@ -16,6 +18,7 @@ import io.holdfast.node.config.OwnStore;
 import io.holdfast.node.init.SeedFile;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Chunking;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Uuid7;
@@ -26,12 +29,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import io.holdfast.standard.Chunking;
-import java.util.Random;
 
 /**
  * Makes what {@code ops/bench/find} searches: hourly backups of one client, sealed into the store of a stopped node. A folder has a

@@ -1,9 +1,9 @@
 package io.holdfast.node.service;
 
-import io.holdfast.node.api.Apis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.MoveView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StepView;

@@ -1,5 +1,7 @@
 package io.holdfast.agent.find;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ChunkId;
@@ -22,7 +24,6 @@ import java.util.OptionalInt;
 import java.util.PriorityQueue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 /**
  * Writes the next index from the old one and some new pieces, in one pass over all of them in the order of paths.

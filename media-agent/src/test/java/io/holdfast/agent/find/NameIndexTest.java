@@ -1,5 +1,9 @@
 package io.holdfast.agent.find;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.holdfast.agent.TestKeys;
 import io.holdfast.agent.piece.FakeStorage;
 import io.holdfast.agent.proto.v1.FindOrder;
@@ -16,6 +20,7 @@ import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.Timestamp;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Chunking;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -27,6 +32,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
@@ -38,11 +44,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import io.holdfast.standard.Chunking;
-import java.util.Random;
 
 @Tag("slow")
 class NameIndexTest {

@@ -1,5 +1,8 @@
 package io.holdfast.agent.tls;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.standard.Rights;
 import java.security.cert.CertificateException;
@@ -10,8 +13,6 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 class CertifiedRightsTest {
     private static final Duration LIFE = Duration.ofDays(60);

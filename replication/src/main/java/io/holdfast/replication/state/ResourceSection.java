@@ -1,7 +1,5 @@
 package io.holdfast.replication.state;
 
-import java.util.Objects;
-import java.util.stream.Stream;
 import static io.holdfast.replication.state.Codec.epoch;
 import static io.holdfast.replication.state.Codec.resource;
 import static io.holdfast.replication.state.Codec.uuid;
@@ -16,10 +14,12 @@ import io.holdfast.standard.Resource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The resource DB, by id and by name; and since each forced change of the active site, what stood there before. */

@@ -81,7 +81,7 @@ public record Form(Offer offer, List<Field> fields, String line, boolean choosin
                         .forEach(r -> was.putAll(present(kind, r)));
             }
         } catch (ApiException e) {
-            unknown = e.getMessage();
+            unknown = String.valueOf(e.getMessage());
         }
         List<Field> fields = new ArrayList<>();
         for (Input input : offer.inputs()) {

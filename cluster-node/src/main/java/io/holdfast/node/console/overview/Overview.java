@@ -221,7 +221,8 @@ public record Overview(
         return need.subject().startsWith(CLIENT)
                 ? Links.client(need.subject().substring(CLIENT.length()))
                 : switch (need.kind()) {
-                    case "active-silent", "rpo-at-risk",
+                    case "active-silent",
+                            "rpo-at-risk",
                             "fenced",
                             "replication",
                             "returned",

@@ -10,9 +10,8 @@ import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MutableHttpResponse;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
-import java.time.Instant;
-
 import io.nayuki.qrcodegen.QrCode;
+import java.time.Instant;
 
 /** The own account, and who else has one. */
 @Pages

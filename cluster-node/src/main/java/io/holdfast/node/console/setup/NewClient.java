@@ -152,7 +152,7 @@ public record NewClient(
                             .max(Comparator.comparingLong(job -> job.started().micros()))
                             .orElse(null);
         } catch (ApiException e) {
-            unknown = e.getMessage();
+            unknown = String.valueOf(e.getMessage());
         }
         boolean ready =
                 agents.stream()

@@ -1,14 +1,21 @@
 package io.holdfast.node.console.actions;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.StandingView;
+import io.holdfast.node.cli.HostedNode;
 import io.holdfast.node.cli.Offer;
+import io.holdfast.node.console.Changes;
+import io.holdfast.node.console.Commands;
 import io.holdfast.node.console.ConsoleCertificate;
 import io.holdfast.node.console.ConsoleServer;
 import io.holdfast.node.console.Person;
+import io.holdfast.node.console.Place;
+import io.holdfast.node.console.Sessions;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.rest.TlsIdentity;
 import io.holdfast.standard.Endpoint;
@@ -17,6 +24,8 @@ import io.holdfast.standard.Rights;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -26,15 +35,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import io.holdfast.node.cli.HostedNode;
-import io.holdfast.node.console.Changes;
-import io.holdfast.node.console.Commands;
-import io.holdfast.node.console.Place;
-import io.holdfast.node.console.Sessions;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 
 /** The forms as a browser without script uses them. Who asks stands in a header, by the name of a role. */
 @Tag("slow")

@@ -1,6 +1,10 @@
 package io.holdfast.node.console.backups;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.node.api.JobSearchApi;
+import io.holdfast.node.api.JobSearchApi.Row;
+import io.holdfast.node.api.JobSearchApi.Sample;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.standard.Permission;
@@ -8,9 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.holdfast.node.api.JobSearchApi.Row;
-import io.holdfast.node.api.JobSearchApi.Sample;
 
 class BackupPagesTest {
     private static Row job(String outcome, String message) {

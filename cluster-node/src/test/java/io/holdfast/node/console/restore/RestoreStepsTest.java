@@ -1,5 +1,8 @@
 package io.holdfast.node.console.restore;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.holdfast.agent.files.RestorePreview;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.FoundView;
@@ -17,8 +20,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 class RestoreStepsTest {
     private static final PieceView HOME = FakeNodeApi.pieceWith(FakeNodeApi.PIECE, Map.of());

@@ -1,7 +1,10 @@
 package io.holdfast.node.console.setup;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
@@ -10,6 +13,7 @@ import io.holdfast.node.api.StatusView;
 import io.holdfast.node.init.RecordedKey;
 import io.holdfast.node.recordfile.Kind;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.Retention;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Site;
 import java.security.SecureRandom;
@@ -25,10 +29,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import io.holdfast.node.api.ClientView;
-import io.holdfast.standard.Retention;
 
 /** What the pages that set a cluster up decide and say. */
 class SetupTest {
