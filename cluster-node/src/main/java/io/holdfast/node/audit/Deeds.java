@@ -181,7 +181,8 @@ final class Deeds {
                     asked.ended(
                             result(e),
                             OneLine.of(
-                                    harmless(String.valueOf(e.getMessage())).replaceFirst("\\.$", ""),
+                                    harmless(String.valueOf(e.getMessage()))
+                                            .replaceFirst("\\.$", ""),
                                     2 * MOST_VALUE));
             case FormatException e ->
                     asked.ended(

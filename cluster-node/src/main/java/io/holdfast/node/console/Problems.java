@@ -48,7 +48,10 @@ public class Problems {
         for (Throwable cause : Throwables.getCausalChain(thrown)) {
             if (cause instanceof ApiException e) {
                 return visit.problem(
-                        HttpStatus.valueOf(e.httpStatus()), title(e), String.valueOf(e.getMessage()), e.next());
+                        HttpStatus.valueOf(e.httpStatus()),
+                        title(e),
+                        String.valueOf(e.getMessage()),
+                        e.next());
             }
             if (cause instanceof FormatException || cause instanceof HttpException) {
                 return visit.problem(

@@ -143,7 +143,9 @@ public final class FindService implements FindApi {
             found.gap(
                     name,
                     Cause.LEFT_OUT,
-                    e instanceof ApiException said ? String.valueOf(said.getMessage()) : e.toString());
+                    e instanceof ApiException said
+                            ? String.valueOf(said.getMessage())
+                            : e.toString());
         } finally {
             calls.release();
         }

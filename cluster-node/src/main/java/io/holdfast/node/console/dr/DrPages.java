@@ -84,7 +84,12 @@ class DrPages {
                         visit.sites(), known, status.stores(), status.catalogs(), status.needs())
                 : Stream.of(outlook, asked)
                         .flatMap(a -> Stream.ofNullable(a.error()))
-                        .map(e -> new Check("warn", "That cannot be shown", "", String.valueOf(e.getMessage())))
+                        .map(e ->
+                                new Check(
+                                        "warn",
+                                        "That cannot be shown",
+                                        "",
+                                        String.valueOf(e.getMessage())))
                         .toList();
     }
 

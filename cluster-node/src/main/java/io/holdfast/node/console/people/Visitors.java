@@ -115,7 +115,8 @@ public final class Visitors implements Sessions {
                         return again.apply(
                                         io.holdfast.node.console.Problems.title(e)
                                                 + ". "
-                                                + String.valueOf(e.getMessage()).replaceFirst("\\.$", "")
+                                                + String.valueOf(e.getMessage())
+                                                        .replaceFirst("\\.$", "")
                                                 + ". "
                                                 + e.next())
                                 .status(e.kind().httpStatus());

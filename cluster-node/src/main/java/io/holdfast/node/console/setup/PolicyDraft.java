@@ -118,7 +118,14 @@ public record PolicyDraft(
         } catch (ApiException e) {
             if (e.isForbidden()) {
                 return new PolicyDraft(
-                        stored.name(), clients, was, changes, map, String.valueOf(e.getMessage()), 0, List.of());
+                        stored.name(),
+                        clients,
+                        was,
+                        changes,
+                        map,
+                        String.valueOf(e.getMessage()),
+                        0,
+                        List.of());
             }
             return new PolicyDraft(
                     stored.name(),
