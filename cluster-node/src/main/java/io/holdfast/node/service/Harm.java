@@ -1,7 +1,9 @@
 package io.holdfast.node.service;
 
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.ClientSecrets;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
@@ -19,15 +21,18 @@ import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * What changes of the resource DB may destroy, of data or of protection. Stricter than the forecast, which warns a
- * well-meaning person: whatever is not surely harmless counts. Pure; the cost grows with the clients.
+ * well-meaning person: whatever is not surely harmless counts. Pure; the cost grows with the clients times the plans that change.
  */
 public final class Harm {
     private static final int NAMED = 10;
@@ -37,11 +42,24 @@ public final class Harm {
 
     private static final int DAYS = 400;
 
+    /** What rules many clients at once. */
+    private static final Set<Resource.Type> PLANS =
+            Set.of(Resource.Type.GROUP, Resource.Type.POLICY, Resource.Type.SCHEDULE);
+
     private final RecordView before;
     private final RecordView after;
-    private final Map<String, Long> pauses = new HashMap<>();
+    private final Map<String, Long> pauses;
 
-    private Harm(RecordView before, RecordView after) {
+    /** The record before and after each change of a plan: writes are made one by one, and who asks can make them break off. */
+    private final List<ClusterState> between;
+
+    private Harm(
+            RecordView before,
+            RecordView after,
+            List<ClusterState> between,
+            Map<String, Long> pauses) {
+        this.between = between;
+        this.pauses = pauses;
         this.before = before;
         this.after = after;
     }
@@ -49,30 +67,60 @@ public final class Harm {
     /**
      * Of some changes, whichever versions they expect. One that the record would refuse does none.
      *
-     * @throws ApiException USAGE when one cannot be read
+     * @throws ApiException USAGE when one cannot be read, or is written twice
      */
     public static Harm of(ClusterState now, Requests.Changes changes) {
         Forecast.Trial trial = new Forecast.Trial(now, SOME_DAY);
         List<ForecastView.Refusal> refused = new ArrayList<>();
-        changes.put()
-                .forEach(view ->
-                        trial.take(
-                                view.name(),
-                                new Command.PutResource(
-                                        ResourceService.checked(view), Command.ANY_VERSION),
-                                refused));
+        Set<UUID> written = new HashSet<>();
+        List<ClusterState> between = new ArrayList<>();
+        boolean replanned = false;
+        for (ResourceView view : changes.put()) {
+            Resource next = ResourceService.checked(view);
+            if (!written.add(next.id())) {
+                throw new ApiException(
+                        ApiException.Kind.USAGE,
+                        "Refused: "
+                                + view.type()
+                                + " "
+                                + view.name()
+                                + " is written twice in one request",
+                        "Send only what it is to become");
+            }
+            boolean replans =
+                    PLANS.contains(next.type())
+                            && now.resource(next.id())
+                                    .filter(old -> !old.resource().equals(next))
+                                    .isPresent();
+            if (replanned || (replans && written.size() > 1)) {
+                between.add(trial.state());
+            }
+            replanned = replans;
+            trial.take(view.name(), new Command.PutResource(next, Command.ANY_VERSION), refused);
+        }
+
         changes.delete()
                 .forEach(id ->
                         trial.take(
                                 id.toString(),
                                 new Command.DeleteResource(id, Command.ANY_VERSION),
                                 refused));
-        return new Harm(RecordView.in(now), RecordView.in(trial.state()));
+        return new Harm(RecordView.in(now), RecordView.in(trial.state()), between, new HashMap<>());
+    }
+
+    /** This, and the same up to each place where it may break off. */
+    private Stream<Harm> stages() {
+        return Stream.concat(
+                Stream.of(this),
+                between.stream()
+                        .map(state -> new Harm(before, RecordView.in(state), List.of(), pauses)));
     }
 
     /** The clients whose backups may end sooner. */
     public List<Client> keptShorter() {
-        return before.clients().stream().filter(this::isKeptShorter).toList();
+        return stages().flatMap(stage -> before.clients().stream().filter(stage::isKeptShorter))
+                .distinct()
+                .toList();
     }
 
     private boolean isKeptShorter(Client client) {
@@ -82,13 +130,12 @@ public final class Harm {
     /** A sentence for each kind of harm; empty when there is none. */
     public List<String> lines() {
         Map<String, List<String>> kinds = new LinkedHashMap<>();
-        for (Client was : before.clients()) {
-            after.client(was.id()).stream()
-                    .flatMap(now -> ofClient(was, now).stream())
-                    .forEach(what ->
-                            kinds.computeIfAbsent(what, _ -> new ArrayList<>())
-                                    .add(was.view().name()));
-        }
+        stages().flatMap(Harm::ofClients)
+                .distinct()
+                .forEach(found ->
+                        kinds.computeIfAbsent(found.getKey(), _ -> new ArrayList<>())
+                                .add(found.getValue()));
+
         kinds.put("Backed up no more", Forecast.stopped(before, after));
         kinds.put("In no new backup", Forecast.dropped(before, after));
         kinds.put("Nothing at DR would stand for", Forecast.unreachable(before, after));
@@ -109,6 +156,15 @@ public final class Harm {
     public static String some(List<String> names) {
         return String.join(", ", names.subList(0, Math.min(NAMED, names.size())))
                 + (names.size() > NAMED ? " and " + (names.size() - NAMED) + " more" : "");
+    }
+
+    /** Each kind of harm with each client's name. */
+    private Stream<Map.Entry<String, String>> ofClients() {
+        return before.clients().stream()
+                .flatMap(was ->
+                        after.client(was.id()).stream()
+                                .flatMap(now -> ofClient(was, now).stream())
+                                .map(what -> Map.entry(what, was.view().name())));
     }
 
     private List<String> ofClient(Client was, Client now) {

@@ -16,9 +16,12 @@ import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.node.view.Needs;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.Site;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
@@ -171,6 +174,36 @@ class FourEyesTest {
                 .contains(field, value);
         approve(sam, id);
         assertThat(scene.view(type, name).info()).containsEntry(field, value);
+    }
+
+    @Test
+    void harmThatALaterWriteOfTheRequestUndoesCounts() {
+        ResourceView month = scene.view("policy", "month");
+        Requests.Changes twice =
+                new Requests.Changes(List.of(month.with("retention", "P1D"), month), List.of());
+        assertThatThrownBy(() -> ada.change(twice)).hasMessageContaining("written twice");
+
+        scene.cluster.put(
+                new Resource(
+                        new UUID(9, 6),
+                        "",
+                        "",
+                        "day",
+                        Resource.Type.POLICY,
+                        month.with("retention", "P1D").info(),
+                        Optional.empty(),
+                        Map.of()));
+        Requests.Changes undone =
+                new Requests.Changes(
+                        List.of(
+                                scene.view("group", "web").with("policy", "day"),
+                                scene.view("policy", "day").with("retention", "P60D")),
+                        List.of());
+        scene.assertForbidden(
+                () -> scene.person("bob", "backup-operator").change(undone), "end sooner");
+        waits(() -> ada.change(undone));
+        ada.change(new Requests.Changes(undone.put().reversed(), List.of()));
+        assertThat(scene.reached).containsExactly("change by ada");
     }
 
     @Test
