@@ -1,5 +1,6 @@
 package io.holdfast.node.console;
 
+import com.google.common.cache.CacheBuilder;
 import io.holdfast.node.rest.Browsers;
 import io.micronaut.context.event.BeanCreatedEvent;
 import io.micronaut.context.event.BeanCreatedEventListener;
@@ -25,8 +26,12 @@ import io.micronaut.web.router.RouteAttributes;
 import jakarta.inject.Singleton;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** What every request passes before a page sees it: whose it is, and whether a page of this console has sent it. */
@@ -34,11 +39,20 @@ import org.jspecify.annotations.Nullable;
 final class Entrance {
     private static final String VISIT = "holdfast.visit";
     private static final int STRANGERS_BYTES = 8 << 10;
+
+    /** So much of bodies larger than a stranger's may one person send in a minute: each is in the heap several times. */
+    static final int BYTES_A_MINUTE = 8 << 20;
+
     private static final String POLICY =
             "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'; object-src 'none'";
 
     private final Sessions sessions;
     private final Desk desk;
+    private final Map<String, AtomicLong> sent =
+            CacheBuilder.newBuilder()
+                    .expireAfterWrite(Duration.ofMinutes(1))
+                    .<String, AtomicLong>build()
+                    .asMap();
     private final List<Detour> detours;
 
     Entrance(Sessions sessions, Desk desk, List<Detour> detours) {
@@ -71,7 +85,14 @@ final class Entrance {
             if (request instanceof NettyHttpRequest<?> netty) {
                 Browsers.welcome(netty.getChannelHandlerContext().channel());
             }
-            return Optional.empty();
+            return hasRoom(visit.name(), request.getContentLength())
+                    ? Optional.empty()
+                    : Optional.of(
+                            visit.problem(
+                                    HttpStatus.TOO_MANY_REQUESTS,
+                                    "Nothing was done",
+                                    "You have sent this node too many large requests.",
+                                    "Try again in a minute, or in a shell."));
         }
         if (!isOpen(request)) {
             return Optional.of(
@@ -117,7 +138,7 @@ final class Entrance {
         if (!reads(request)) {
             visit(request)
                     .filter(Visit::isSignedIn)
-                    .ifPresent(visit -> desk.recent().forget(visit.name()));
+                    .ifPresent(visit -> desk.recent().forget(visit.asker()));
         }
         response.header("Content-Security-Policy", POLICY)
                 .header("X-Content-Type-Options", "nosniff")
@@ -126,6 +147,16 @@ final class Entrance {
         if (!response.getHeaders().contains("Cache-Control")) {
             response.header("Cache-Control", "no-store");
         }
+    }
+
+    private boolean hasRoom(String person, long bytes) {
+        if (bytes <= STRANGERS_BYTES) {
+            return true;
+        }
+        AtomicLong first = new AtomicLong();
+        return Objects.requireNonNullElse(sent.putIfAbsent(person, first), first)
+                        .addAndGet(Math.min(bytes, ConsoleServer.MAX_REQUEST_BYTES))
+                <= BYTES_A_MINUTE;
     }
 
     private static boolean reads(HttpRequest<?> request) {

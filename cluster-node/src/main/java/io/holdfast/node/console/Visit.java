@@ -142,6 +142,11 @@ public final class Visit {
         return person().caller().rights();
     }
 
+    /** For whom answers are kept: who has other rights now is not shown what the old ones could see. */
+    String asker() {
+        return name() + " " + rights();
+    }
+
     /** What each form sends back in its field {@code csrf}. */
     public String csrf() {
         return person.map(Person::csrf).orElse("");
@@ -180,7 +185,7 @@ public final class Visit {
         Aged<T> answer =
                 desk.recent()
                         .get(
-                                name(),
+                                asker(),
                                 question,
                                 fresh,
                                 (isRefresh() ? SCRIPT_WAITS : PERSON_WAITS)

@@ -142,6 +142,16 @@ class EntranceTest {
     }
 
     @Test
+    void nobodyFillsTheHeapWithLargeForms() throws IOException {
+        String form = "x".repeat(ConsoleServer.MAX_REQUEST_BYTES / 2);
+        for (int i = 0; i < Entrance.BYTES_A_MINUTE / form.length(); i++) {
+            assertThat(ask("POST /takeover", SESSION, form)).contains("of another session");
+        }
+        assertThat(ask("POST /takeover", SESSION, "x".repeat(9000))).startsWith("HTTP/1.1 429");
+        assertThat(ask("POST /takeover", SESSION, "small")).contains("of another session");
+    }
+
+    @Test
     void theCompanysCertificateIsShownUnlessItsKeyIsAnothers(@TempDir Path mixed) throws Exception {
         try (SSLSocket socket = connect()) {
             assertThat(

@@ -7,6 +7,7 @@ import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.console.Open;
 import io.holdfast.node.console.Pages;
+import io.holdfast.node.console.Turns;
 import io.holdfast.node.console.Visit;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
@@ -16,16 +17,23 @@ import io.micronaut.http.annotation.Delete;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 
 /** The REST API for scripts with a token. Each request goes on to this node's own REST API, with the token's certificate and signature: there is no second gate. */
 @Pages
 class TokenApi {
     private static final String ALL = Visitors.API + "{+path}";
 
+    private final Turns turns = new Turns(Duration.ofSeconds(30));
+
     @Open
     @Get(ALL)
     HttpResponse<?> get(Visit visit, String path) {
-        return relay(visit);
+        try (var _ = turns.take(visit.isSignedIn() ? visit.name() : "")) {
+            return relay(visit);
+        } catch (ApiException e) {
+            return error(e).status(e.kind().httpStatus());
+        }
     }
 
     @Open

@@ -11,7 +11,7 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.FormatException;
 import java.io.IOException;
 import java.time.DateTimeException;
-import java.time.Duration;
+
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneId;
@@ -22,8 +22,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Asks what the first two steps show. A silent agent or catalog becomes a part of the page. For one request. */
 record Browsing(Visit visit, OwnClients clients, HeldGrants grants) {
-    /** What a backup holds does not change. */
-    private static final Duration LISTED = Duration.ofMinutes(10);
 
     FindStep find() {
         String pattern = visit.field("q").strip();
@@ -129,7 +127,7 @@ record Browsing(Visit visit, OwnClients clients, HeldGrants grants) {
                         false,
                         via.isEmpty() ? null : via,
                         via.isEmpty() ? null : grants.get(visit, piece, via));
-        return visit.recent(listing.toString(), LISTED, api -> api.ls(listing)).value();
+        return visit.api().ls(listing); // never kept: some dozen large folders would fill the heap
     }
 
     private FoundView history(PieceView piece, String path) {

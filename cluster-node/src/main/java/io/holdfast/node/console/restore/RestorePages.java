@@ -5,6 +5,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.console.Links;
 import io.holdfast.node.console.Pages;
+import io.holdfast.node.console.Turns;
 import io.holdfast.node.console.Visit;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Uuid7;
@@ -25,11 +26,18 @@ class RestorePages {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
+    private final Turns turns = new Turns(Duration.ofSeconds(30));
     private final HeldGrants grants = new HeldGrants();
     private final SecureRandom random = new SecureRandom();
 
     @Get("/restore")
     HttpResponse<?> choose(Visit visit) throws IOException {
+        try (var _ = turns.take(visit.name())) {
+            return findOrBrowse(visit);
+        }
+    }
+
+    private HttpResponse<?> findOrBrowse(Visit visit) throws IOException {
         Browsing browsing = new Browsing(visit, OwnClients.of(visit), grants);
         if (!visit.field("piece").isEmpty()) {
             return visit.page("restore/browse", browsing.browse(piece(visit)));
@@ -49,10 +57,13 @@ class RestorePages {
     /** Lets another client's agent open a backup, with the passphrase. */
     @Post("/restore/open")
     HttpResponse<?> open(Visit visit) throws IOException {
-        BrowseStep step = new Browsing(visit, OwnClients.of(visit), grants).browse(piece(visit));
-        return step.isClosed()
-                ? visit.page("restore/browse", step)
-                : visit.go(step.link(step.path()));
+        try (var _ = turns.take(visit.name())) {
+            BrowseStep step =
+                    new Browsing(visit, OwnClients.of(visit), grants).browse(piece(visit));
+            return step.isClosed()
+                    ? visit.page("restore/browse", step)
+                    : visit.go(step.link(step.path()));
+        }
     }
 
     @Get("/restore/where")
