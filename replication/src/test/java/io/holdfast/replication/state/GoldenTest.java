@@ -64,6 +64,7 @@ class GoldenTest {
             if (command instanceof Command.EpochChange
                     || command instanceof Command.SwitchAbort
                     || command instanceof Command.AlertTold
+                    || command instanceof Command.DeedsNoted
                     || command instanceof Command.EndLater
                     || command instanceof Command.TakeBack) {
                 continue; // the last ones came later: older bytes must go on to be read

@@ -7,14 +7,17 @@ import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.modeswitch.ChangeKind;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
+import io.holdfast.standard.Deed;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.NotedDeed;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -267,6 +270,21 @@ public final class Samples {
         all.put("report-chunk", new Command.ReportChunk(id(6), 0, report));
         all.put("report-end", new Command.ReportEnd(id(6)));
         all.put("report-signed", new Command.ReportSigned(LINEAGE, "alice", "kept ours"));
+        all.put(
+                "deeds-noted",
+                new Command.DeedsNoted(
+                        "l1",
+                        List.of(
+                                new NotedDeed(
+                                        "l1",
+                                        "run",
+                                        1,
+                                        Instant.EPOCH,
+                                        "10.0.0.7",
+                                        "",
+                                        1,
+                                        new Deed("ada", "log in", "", Deed.Result.DONE, ""))),
+                        false));
         return all;
     }
 
