@@ -27,7 +27,7 @@
 <div id="notices" data-live role="status">
   @if(model.canBeCancelled() && !visit.field("cancel").isEmpty())
     <div class="notice warn gap2">@template.kit.i("warn")<form class="stack" method="post" action="/jobs/${id}/cancel">@template.kit.csrf(visit)
-      <p><b>Cancel this ${JobWords.kind(job)}?</b> ${model.isBackup() ? "It makes no point then. All earlier points stay." : "What it has written stays where it is, and is not complete."}</p>
+      <p><b>Cancel this ${JobWords.kind(job)}?</b> ${model.isBackup() ? "Nothing can be restored from it then. All earlier backups stay." : "What it has written stays where it is, and is not complete."}</p>
       <div class="row"><button class="btn danger primary">Cancel the ${job.kind()}</button><a class="btn" href="/jobs/${id}">Let it run</a>@template.kit.cli(Links.command("jobs", id, "--cancel"))</div></form></div>
   @endif
   @if(!model.message().isEmpty())

@@ -6,7 +6,7 @@
 @param Overview model
 @template.kit.page(visit = visit, title = "Overview", content = @`
 <div class="head">
-  <div id="head" data-live><h1>${model.title()}</h1><p>${model.lead()}</p></div>
+  <div id="head" data-live><h1>${model.title()}</h1><p>${model.lead()}@if(model.status().mode().equals("DR")) <a href="/dr">See how to go home</a>@endif</p></div>
   <div class="row">
     @template.kit.cli("holdfast status")
     @if(visit.rights().maySomewhere(Permission.RESTORE))<a class="btn" href="/restore">@template.kit.i("restore")Restore</a>@endif

@@ -27,7 +27,7 @@
         @if(found.gaps().size() > FindStep.ROWS)<p class="space">The command below names ${found.gaps().size() - FindStep.ROWS} more.</p>@endif</div></div>
     @endif
     @if(found.hits().isEmpty())
-      <div class="empty">@template.kit.i("search")<h2>Not in ${found.searched()}</h2><p>Try a shorter part of the name. A file that was deleted before the oldest backup that is kept cannot be found.</p></div>
+      <div class="empty">@template.kit.i("search")@if(found.gaps().isEmpty())<h2>Not in ${found.searched()}</h2><p>Try a shorter part of the name. A file that was deleted before the oldest backup that is kept cannot be found.</p>@else<h2>It may still be in a backup</h2><p>See above what could not be searched. The name of a client there leads to its backups.</p>@endif</div>
     @else
       <section class="block space2" aria-labelledby="found"><header><h2 id="found">${found.paths() > found.hits().size() ? "The first " + found.hits().size() : "Found"}</h2><span class="soft">in ${found.searched()}; exact names first, then the newest</span></header>
         <table class="names">

@@ -34,7 +34,7 @@
     @elseif(!model.ready())
       <span class="soft">@template.kit.i("clock")</span><div><b class="soft">First backup</b><small>Once it has an agent at ${visit.status().activeSite()}, the active site.</small></div>
     @elseif(model.isRunning())
-      <span class="now">@template.kit.i("play")</span><div><b>The backup runs</b><small>Now: ${backup.progress().phase()}. <a href="/jobs/${backup.id().toString()}">See the job</a></small></div>
+      <span class="now">@template.kit.i("play")</span><div><b>The backup runs</b><small>@if(!backup.progress().phase().isEmpty())Now: ${backup.progress().phase()}. @endif<a href="/jobs/${backup.id().toString()}">See the job</a></small></div>
     @else
       <span class="now">@template.kit.i("right")</span><div><b>First backup</b>
         @if(backup != null)<p class="bad">${backup.message()} <a href="/jobs/${backup.id().toString()}">See the job</a></p>@endif

@@ -186,6 +186,8 @@ public final class JobRows {
     private Optional<Double> part(JobRecord job, JobView.Progress heard) {
         return yardstick(job)
                 .map(JobRecord::totals)
+                // Of a few files, one may take all the time.
+                .filter(whole -> !job.level().equals("incremental") || whole.files() >= 100)
                 .map(whole ->
                         job.level().equals("incremental")
                                 ? (double) heard.files() / whole.files()

@@ -192,6 +192,9 @@ public record Account(UUID id, String name, Map<String, String> fields) {
                             + LONGEST_PASSWORD
                             + " characters.");
         }
+        if (password.matches("(?i)(p[a@]ssw[o0]rd|holdfast|qwerty(uiop)?)+\\d{0,8}!?")) {
+            return Optional.of("That password is among the first that anybody would try.");
+        }
         String rest = password.toLowerCase(Locale.ROOT).replace(name, "");
         return rest.chars().distinct().count() < 5
                 ? Optional.of(

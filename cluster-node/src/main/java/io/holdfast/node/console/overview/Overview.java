@@ -96,7 +96,8 @@ public record Overview(
     /** What stands below the title. */
     public String lead() {
         if (status.mode().equals("DR") && answers("dr")) {
-            return "Backed up here: "
+            return (answers("local") ? "Local answers. " : "")
+                    + "Backed up here: "
                     + Words.count(inState("ACTIVE"), "client")
                     + ". Waiting for the local site: "
                     + Words.count(inState("SUSPENDED"))
@@ -104,6 +105,15 @@ public record Overview(
         }
         if (!status.needs().isEmpty()) {
             return status.needs().getFirst().what() + ".";
+        }
+        if (history.isPresent() && count(_ -> true) == 0) {
+            return "There is no client in use that you may see.";
+        }
+        long never = count(c -> c.newest() == null);
+        if (never > 0) {
+            return Words.count(never, "client")
+                    + (never == 1 ? " has" : " have")
+                    + " no backup to restore from.";
         }
         return isAlone()
                 ? "Add a DR site, and the backups outlive this one."
@@ -127,7 +137,8 @@ public record Overview(
                                         Words.count(day.failed())
                                                 + " failed, "
                                                 + Words.count(day.missed())
-                                                + " missed")));
+                                                + " missed"
+                                                + cancelled(day))));
         if (!isAlone() && !status.mode().equals("DR")) {
             rehearsals.map(Overview::rehearsed).ifPresent(figures::add);
         }
@@ -145,6 +156,10 @@ public record Overview(
                                     + " attention"));
         }
         return figures;
+    }
+
+    private static String cancelled(Outcomes day) {
+        return day.cancelled() == 0 ? "" : ", " + Words.count(day.cancelled()) + " cancelled";
     }
 
     private Figure risk() {

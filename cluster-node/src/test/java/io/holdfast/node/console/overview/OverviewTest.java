@@ -103,6 +103,8 @@ class OverviewTest {
                         List.of());
 
         assertThat(page.title()).isEqualTo(title);
+        assertThat(page.lead().equals("1 client has no backup to restore from."))
+                .isEqualTo(clients != null && clients.contains("n"));
         assertThat(page.figures().getFirst().tone())
                 .isEqualTo(answering.startsWith("local dr") ? "good" : "warn");
     }
