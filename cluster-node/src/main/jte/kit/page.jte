@@ -32,7 +32,7 @@
     </div>
   </header>
   <nav class="nav" id="nav" aria-label="Console">
-    @for(var item : Menu.ITEMS)
+    @for(var item : Menu.of(visit.rights()))
       @if(!item.heading().isEmpty())<h2>${item.heading()}</h2>@endif
       <a href="${item.path()}" aria-current="${item.has(visit.request().getPath()) ? "page" : null}">@template.kit.i(item.icon())${item.name()}
         @if(item.has("/jobs"))<span class="count" id="nav-jobs" data-live>${status.openJobs() == 0 ? "" : status.openJobs() + " running"}</span>@endif

@@ -53,7 +53,7 @@ class FramePages {
         String word = typed.toLowerCase(Locale.ROOT);
         List<Menu.Item> found =
                 Stream.concat(
-                                Menu.ITEMS.stream(),
+                                Menu.of(visit.rights()).stream(),
                                 visit.status().clients().stream()
                                         .map(c ->
                                                 new Menu.Item(
