@@ -1,7 +1,7 @@
 package io.holdfast.node.console;
 
-import io.holdfast.standard.Rights;
 import io.holdfast.standard.Permission;
+import io.holdfast.standard.Rights;
 import java.util.List;
 
 /** The pages of the console, as its menu lists them. */
@@ -42,8 +42,12 @@ public final class Menu {
 
     private Menu() {}
 
-/** Without those that would refuse this person. */
-public static List<Item> of(Rights rights) {
-return ITEMS.stream().filter(item -> rights.may(Permission.AUDIT) || !(item.has("/audit") || item.has("/access"))).toList();
-}
+    /** Without those that would refuse this person. */
+    public static List<Item> of(Rights rights) {
+        return ITEMS.stream()
+                .filter(item ->
+                        rights.may(Permission.AUDIT)
+                                || !(item.has("/audit") || item.has("/access")))
+                .toList();
+    }
 }

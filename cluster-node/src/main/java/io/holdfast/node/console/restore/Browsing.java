@@ -11,7 +11,6 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.FormatException;
 import java.io.IOException;
 import java.time.DateTimeException;
-
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneId;
