@@ -13,9 +13,11 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class ReadmissionTest {
     private static final Epoch ACTIVE = Epoch.parse("4.local");
     private static final Epoch OWN = Epoch.parse("3.dr");

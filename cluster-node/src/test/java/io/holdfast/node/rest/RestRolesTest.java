@@ -21,9 +21,11 @@ import java.util.Optional;
 import java.util.UUID;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Asks for every endpoint with every role's certificate, and compares with {@code ROLES.md}. */
+@Tag("slow")
 class RestRolesTest {
     private static final String ID = new UUID(0x7000, 1L << 63).toString();
     private static final String RESOURCE =

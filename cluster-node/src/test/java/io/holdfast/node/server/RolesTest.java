@@ -33,6 +33,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Calls every method of every gRPC service that the product has with every role's certificate, and compares
  * with {@code ROLES.md}. A call that is let in is then refused for what it says, which is nothing.
  */
+@Tag("slow")
 class RolesTest {
     private static final long PATIENCE_SECONDS = 30;
 

@@ -37,10 +37,12 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real catalogs of two sites, served as nodes do, and the record as a value. */
+@Tag("slow")
 class CatalogPumpTest {
     private static final TestPki PKI = new TestPki(TestCluster.CLUSTER);
     private static final String LOCAL = "127.10.11.44";
