@@ -17,10 +17,12 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The agent as a process of its own. */
+@Tag("slow")
 class AgentMainTest {
     @TempDir Path dir;
     private final UUID client = UUID.randomUUID();

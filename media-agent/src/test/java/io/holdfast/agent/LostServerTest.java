@@ -38,6 +38,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,6 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>What it does not promise: gRPC itself goes on trying to connect to a storage that a job could not
  * reach, without any request; an agent that was started anew does not even that.
  */
+@Tag("slow")
 class LostServerTest {
     private static final Epoch E1 = new Epoch(1, Site.LOCAL);
     private static final Epoch E2 = new Epoch(2, Site.DR);

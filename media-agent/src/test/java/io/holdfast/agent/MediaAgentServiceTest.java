@@ -33,10 +33,12 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Who may order what, and what becomes of jobs when streams, agents and chunks are lost. */
+@Tag("slow")
 class MediaAgentServiceTest {
     @TempDir Path dir;
     MemoryChunkStore store;

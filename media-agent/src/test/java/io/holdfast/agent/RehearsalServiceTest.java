@@ -48,10 +48,12 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A rehearsal at an agent and a storage that serve production at the same time. */
+@Tag("slow")
 class RehearsalServiceTest {
     private static final Epoch DRILL = new Epoch(99, Site.DR);
 

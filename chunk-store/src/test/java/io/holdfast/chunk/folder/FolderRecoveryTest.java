@@ -17,10 +17,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What remains after crashes and damage, byte by byte. */
+@Tag("slow")
 class FolderRecoveryTest {
     private static final FolderChunkStore.Options SMALL = new FolderChunkStore.Options(4096);
 

@@ -20,8 +20,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLEngine;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class ConnectionsTest {
     private final TestPki pki = new TestPki(FakeNodeApi.CLUSTER);
     private final TlsMaterial node = pki.of(PeerIdentity.NODE, "l1");

@@ -28,12 +28,14 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A node is no operator: {@code l1} leads, {@code d1} sends everything on to it, and whoever owns {@code d1}
  * tries to say more than an operator did.
  */
+@Tag("slow")
 class SignedRequestTest {
     private static final TestPki PKI = new TestPki(FakeNodeApi.CLUSTER);
     private static final TlsMaterial ADA = PKI.of("operator", "ada");

@@ -8,8 +8,10 @@ import io.holdfast.chunk.memory.MemoryChunkStore;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class MemoryStorageTest extends StorageContract {
     private final MemoryChunkStore memory = new MemoryChunkStore(UUID.randomUUID());
 

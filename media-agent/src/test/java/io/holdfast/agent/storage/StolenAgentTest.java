@@ -48,9 +48,11 @@ import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What somebody tries at a storage who owns one agent, with its certificate: {@code evil}. */
+@Tag("slow")
 class StolenAgentTest extends StorageContract {
     private static final UUID EVIL = new UUID(66, 6);
 

@@ -50,10 +50,12 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Issuers, renewal and revocation. */
+@Tag("slow")
 class CertificateLifeTest {
     private static final Duration DAY = Duration.ofDays(1);
     private static final char[] PASSPHRASE = "correct horse".toCharArray();
