@@ -7,6 +7,7 @@ import com.microsoft.playwright.BrowserType;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Playwright;
+import com.microsoft.playwright.PlaywrightException;
 import com.microsoft.playwright.TimeoutError;
 import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
@@ -189,6 +190,22 @@ final class Chromium implements AutoCloseable {
 
     /** Judges the page as it is now: light on a desk, and dark on a phone. */
     void look(String name) {
+        for (int tries = 1; ; tries++) {
+            try {
+                lookOnce(name);
+                return;
+            } catch (PlaywrightException e) {
+                // A live page may load itself again at any moment.
+                if (tries == 3) {
+                    throw e;
+                }
+                page.waitForLoadState();
+                dress(ColorScheme.LIGHT, 1280);
+            }
+        }
+    }
+
+    private void lookOnce(String name) {
         page.evaluate("() => {" + axe + "}");
         judge(name, null);
         ((Map<?, ?>) page.evaluate(FORMS))

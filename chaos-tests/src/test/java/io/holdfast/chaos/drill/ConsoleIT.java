@@ -82,6 +82,7 @@ class ConsoleIT {
         awaitServed(link, "New password");
         choosePassword(link);
         browser.await(browser.control("Add a client"));
+        browser.await(browser.page.locator("#siteline").getByText("in sync"));
         browser.look("start-new");
         walk("empty", List.of("/jobs", "/clients", "/restore"));
     }
@@ -203,6 +204,7 @@ class ConsoleIT {
         browser.look("home");
         browser.open("https://" + LOCAL + ":8444/");
         browser.await("Your client can be restored at both sites");
+        browser.await(browser.page.locator("#siteline").getByText("in sync"));
         browser.open("/audit?text=fail+over");
         assertThat(browser.page.locator("main tbody").innerText()).contains(user);
         browser.press("Verify every copy");
