@@ -666,7 +666,7 @@ abstract class CatalogContractTest {
 
     // ---------------------------------------------------------------- history
 
-    private static HistoryRun run(int job, HistoryRun.Outcome outcome) {
+    static HistoryRun run(int job, HistoryRun.Outcome outcome) {
         return HistoryRun.newBuilder()
                 .setClient(Rows.CLIENT.toString())
                 .setJob(piece(job).toString())

@@ -5,6 +5,10 @@ import static io.holdfast.catalog.Rows.row;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.catalog.proto.v1.AddHistoryRequest;
+import io.holdfast.catalog.proto.v1.HistoryRun;
+import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
+import io.holdfast.catalog.proto.v1.StoreFill;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -94,6 +98,12 @@ final class MariaDbCatalogTest extends CatalogContractTest {
             catalog.apply(
                     Rows.SECOND, Rows.ORIGIN, Rows.entries(1, 3), id -> !id.equals(Rows.header(2)));
             catalog.rebuildFrom(Rows.SECOND, IntStream.range(10, 410).mapToObj(Rows::row));
+            catalog.addHistory(
+                    Rows.SECOND,
+                    AddHistoryRequest.newBuilder()
+                            .addRuns(run(1, HistoryRun.Outcome.GOOD))
+                            .addFills(StoreFill.newBuilder().setStore("a:1").setMicros(Rows.START))
+                            .build());
             assertThat(tables(catalog)).containsExactlyInAnyOrderElementsOf(CatalogMove.TABLES);
         }
         List<Object> all = everything(start);
@@ -146,6 +156,7 @@ final class MariaDbCatalogTest extends CatalogContractTest {
                     status.maxEpoch(),
                     status.applied(),
                     status.aside(),
+                    catalog.readHistory(ReadHistoryRequest.newBuilder().setDigests(true).build()),
                     catalog.readOutbox(0, 1000),
                     catalog.list(CatalogFilter.all().withForgotten(), Optional.empty(), 1000));
         }
