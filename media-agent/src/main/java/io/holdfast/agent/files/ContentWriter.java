@@ -4,7 +4,6 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceReader;
-import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Opener;
 import io.holdfast.chunk.Reference;
@@ -38,9 +37,6 @@ final class ContentWriter implements AutoCloseable {
     private final Opener opener = new Opener();
     private @Nullable Open open;
 
-    /** The plain bytes of the frame that has come last, once a file has needed them. */
-    private byte @Nullable [] opened;
-
     ContentWriter(
             RestoreState state,
             JobStorage storage,
@@ -54,6 +50,13 @@ final class ContentWriter implements AutoCloseable {
         this.flags = flags;
         this.storage = storage;
         this.folders = new TargetFolders(target, state::temporaryName);
+    }
+
+    /** A chunk to fetch: the {@code index}th of a batch's {@code file}th file, and of {@code files - 1} files after it. */
+    private record Wanted(Reference chunk, int file, int index, int files) {
+        Wanted forOneMore() {
+            return new Wanted(chunk, file, index, files + 1);
+        }
     }
 
     /** A file being written. */
@@ -100,26 +103,22 @@ final class ContentWriter implements AutoCloseable {
         int fileAt = 0;
         int chunkAt = 0;
         while (fileAt < withContent.size()) {
-            List<Reference> chunks = new ArrayList<>();
-            List<ChunkId> ids = new ArrayList<>();
-            // For each chunk: its first file, its number there, and how many files it is for.
-            List<int[]> places = new ArrayList<>();
+            List<Wanted> wanted = new ArrayList<>();
             int f = fileAt;
             int c = chunkAt;
-            while (f < withContent.size() && ids.size() < SLICE_CHUNKS) {
+            while (f < withContent.size() && wanted.size() < SLICE_CHUNKS) {
                 List<Reference> content = withContent.get(f).entry().content();
                 try {
-                    if (!places.isEmpty()
+                    if (!wanted.isEmpty()
                             && sharesChunk(
                                     withContent.get(f), withContent.get(Math.max(0, f - 1)))) {
-                        places.getLast()[2]++;
+                        wanted.add(wanted.removeLast().forOneMore());
                         f++;
                         continue;
                     }
-                    chunks.add(content.get(c));
-                    ids.add(chunks.getLast().id());
+                    wanted.add(new Wanted(content.get(c), f, c, 1));
                 } catch (UncheckedIOException e) {
-                    if (ids.isEmpty()) {
+                    if (wanted.isEmpty()) {
                         throughDamagedList(
                                 withContent.get(f), c, Objects.requireNonNull(e.getCause()));
                         f++;
@@ -128,7 +127,6 @@ final class ContentWriter implements AutoCloseable {
                     }
                     break; // first what comes before
                 }
-                places.add(new int[] {f, c, 1});
                 c++;
                 if (c == content.size()) {
                     f++;
@@ -138,14 +136,12 @@ final class ContentWriter implements AutoCloseable {
             int[] done = {0};
             try {
                 storage.read(
-                        ids,
+                        wanted.stream().map(one -> one.chunk().id()).toList(),
                         (id, frame) -> {
-                            int[] place = places.get(done[0]);
-                            Reference chunk = chunks.get(done[0]);
-                            done[0]++;
-                            opened = null;
-                            for (int i = 0; i < place[2]; i++) {
-                                chunk(withContent.get(place[0] + i), place[1], chunk, frame);
+                            Wanted one = wanted.get(done[0]++);
+                            byte[] plain = null;
+                            for (int i = 0; i < one.files(); i++) {
+                                plain = chunk(withContent.get(one.file() + i), one, frame, plain);
                             }
                         });
                 // The rest of a file that has failed is not read: it would count against no limit.
@@ -155,16 +151,16 @@ final class ContentWriter implements AutoCloseable {
             } catch (IOException e) {
                 monitor.checkCancelled();
                 String damage = PieceReader.damage(e);
-                if (damage == null || done[0] >= places.size()) {
+                if (damage == null || done[0] >= wanted.size()) {
                     throw e;
                 }
-                int[] place = places.get(done[0]);
-                FileTask file = withContent.get(place[0]);
-                if (place[1] == 0) {
+                Wanted lost = wanted.get(done[0]);
+                FileTask file = withContent.get(lost.file());
+                if (lost.index() == 0) {
                     begin(file);
                 }
                 damaged(file, damage);
-                fileAt = place[0] + 1;
+                fileAt = lost.file() + 1;
                 chunkAt = 0;
             }
         }
@@ -190,25 +186,37 @@ final class ContentWriter implements AutoCloseable {
         damaged(file, damage);
     }
 
-    /** One chunk of a file; a failure that concerns the file alone is told and does not throw. */
-    private void chunk(FileTask file, int index, Reference id, byte[] frame) throws IOException {
+    /**
+     * One chunk of a file; a failure that concerns the file alone is told and does not throw.
+     *
+     * @param opened the frame's plain bytes, if an earlier file has needed them
+     * @return the same, for the next file
+     */
+    private byte @Nullable [] chunk(
+            FileTask file, Wanted wanted, byte[] frame, byte @Nullable [] opened)
+            throws IOException {
         monitor.checkCancelled();
         monitor.checkBytes();
-        if (index == 0 && !begin(file)) {
-            return;
+        if (wanted.index() == 0 && !begin(file)) {
+            return opened;
         }
         Open at = open;
         if (at == null || at.task != file) {
-            return; // failed before, which was told
+            return opened; // failed before, which was told
         }
         byte[] plain;
         try {
-            plain = opened == null ? opener.data(id, frame) : opened;
-            opened = plain;
+            plain = opened == null ? opener.data(wanted.chunk(), frame) : opened;
         } catch (StoreException.Corrupt e) {
             damaged(file, String.valueOf(e.getMessage()));
-            return;
+            return null;
         }
+        append(at, wanted.index(), plain);
+        return plain;
+    }
+
+    private void append(Open at, int index, byte[] plain) throws IOException {
+        FileTask file = at.task;
         if (plain.length == 0 && file.entry().content().size() > 1) {
             damaged(file, "one of its chunks is empty");
             return;
