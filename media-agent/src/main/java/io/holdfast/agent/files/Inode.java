@@ -1,10 +1,7 @@
 package io.holdfast.agent.files;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** A file with several names: one of them reads it, the others wait for that. */
@@ -12,15 +9,19 @@ final class Inode {
     final int number;
     private @Nullable FileContent content;
     private boolean claimed;
+    private boolean counted;
     private final List<UnreadFile> waiting = new ArrayList<>();
 
-    Inode(int number) {
+    /** @param counted whether the backup has met the file before, and forgotten its content */
+    Inode(int number, boolean counted) {
         this.number = number;
+        this.counted = counted;
     }
 
-    /** Takes what was read or known; false when it was there already. */
+    /** Takes what was read or known; false when its bytes have been counted already. */
     synchronized boolean offer(FileContent found) {
-        boolean first = content == null;
+        boolean first = !counted;
+        counted = true;
         content = found;
         return first;
     }
@@ -41,30 +42,5 @@ final class Inode {
         List<UnreadFile> released = List.copyOf(waiting);
         waiting.clear();
         return released;
-    }
-
-    /** The files with several names that one backup has met. Thread-safe. */
-    static final class Table {
-        private final Map<InodeKey, Inode> inodes = new ConcurrentHashMap<>();
-        private final Map<Integer, InodeKey> inodeNumbers = new HashMap<>();
-
-        private record InodeKey(long device, long inode) {}
-
-        /** The one object for this file, with a number that no other file of the piece has. */
-        Inode of(FileScanner.Stat stat) {
-            return inodes.computeIfAbsent(
-                    new InodeKey(stat.device(), stat.inode()),
-                    wanted -> {
-                        synchronized (inodeNumbers) {
-                            // From the inode, so that unchanged folders keep their nodes.
-                            int number = (int) (wanted.inode() & Integer.MAX_VALUE);
-                            while (number == 0
-                                    || inodeNumbers.putIfAbsent(number, wanted) != null) {
-                                number = number + 1 & Integer.MAX_VALUE;
-                            }
-                            return new Inode(number);
-                        }
-                    });
-        }
     }
 }

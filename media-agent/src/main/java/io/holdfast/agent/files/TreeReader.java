@@ -70,7 +70,7 @@ final class TreeReader implements PieceWriter.Source {
     private final Include sources;
     private final Mounts mounts;
     private final ReadQueue queue;
-    private final Inode.Table inodes = new Inode.Table();
+    private final Inodes inodes = new Inodes();
     private final boolean seesAllAttributes = Posix.isRoot();
     private volatile @Nullable ManifestEntry top;
 
