@@ -127,6 +127,7 @@ public final class Scrub implements AutoCloseable {
     private long knownDamage;
     private long packsChecked = System.nanoTime();
     private boolean piecesLookedAt;
+    private boolean endSaved;
     private Instant mendAt = Instant.EPOCH;
 
     /**
@@ -407,6 +408,11 @@ public final class Scrub implements AutoCloseable {
                         now,
                         mark.wasLevel());
         piecesLookedAt = false;
-        file.save(mark);
+        // What is read in a moment is read again after a restart, and is not worth an fsync each
+        // time.
+        if (took.compareTo(LEAST) > 0 || !options.sooner() || !endSaved) {
+            file.save(mark);
+            endSaved = true;
+        }
     }
 }
