@@ -65,7 +65,10 @@ public final class GrpcTls {
     /** In which a client must have shaken hands, or it is cut. */
     public static final long HANDSHAKE_SECONDS = 10;
 
-    /** Window of a stream before gRPC's estimator grows it, in bytes. */
+    /**
+     * Window of a stream, in bytes. Only to and from a storage does gRPC's estimator grow it: it answers every message with a
+     * ping, which doubles what a quiet connection costs.
+     */
     private static final int WINDOW_BYTES = 4 << 20;
 
     private static final long KEEPALIVE_SECONDS = 10;
@@ -151,7 +154,7 @@ public final class GrpcTls {
                                         Thread.ofVirtual().name("grpc-", 0).factory()))
                         .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
                         .maxInboundMessageSize(Wire.MAX_MESSAGE_BYTES)
-                        .initialFlowControlWindow(WINDOW_BYTES)
+                        .flowControlWindow(WINDOW_BYTES)
                         .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
                         .maxRstFramesPerWindow(MAX_RESETS, RESET_SECONDS)
                         .maxInboundMetadataSize(MAX_HEADER_BYTES)
@@ -162,6 +165,9 @@ public final class GrpcTls {
                         .permitKeepAliveWithoutCalls(true)
                         .fallbackHandlerRegistry(new UnknownMethods())
                         .addTransportFilter(PeerInterceptor.judging(tls));
+        if (services.values().stream().anyMatch(roles -> roles.contains(PeerIdentity.STORAGE))) {
+            builder.initialFlowControlWindow(WINDOW_BYTES);
+        }
         for (InetSocketAddress address : addresses.subList(1, addresses.size())) {
             builder.addListenAddress(address);
         }
@@ -193,11 +199,7 @@ public final class GrpcTls {
      */
     public static ManagedChannel channel(
             Endpoint endpoint, TlsMaterial tls, Set<String> expectedRoles) {
-        return channel(
-                endpoint,
-                tls,
-                tls.trustManager(expectedRoles),
-                expectedRoles.contains(PeerIdentity.AGENT));
+        return channel(endpoint, tls, tls.trustManager(expectedRoles), expectedRoles);
     }
 
     /**
@@ -211,7 +213,7 @@ public final class GrpcTls {
                 endpoint,
                 tls,
                 tls.trustManager(role, (_, _) -> Optional.of(id), alarms),
-                role.equals(PeerIdentity.AGENT));
+                Set.of(role));
     }
 
     /**
@@ -219,18 +221,23 @@ public final class GrpcTls {
      * certificate that has ended.
      */
     public static ManagedChannel channel(Endpoint endpoint, TlsMaterial tls, PublicKey expected) {
-        return channel(endpoint, tls, tls.trustManager(expected), true);
+        return channel(endpoint, tls, tls.trustManager(expected), Set.of(PeerIdentity.AGENT));
     }
 
     private static ManagedChannel channel(
-            Endpoint endpoint, TlsMaterial tls, X509ExtendedTrustManager trust, boolean agent) {
+            Endpoint endpoint, TlsMaterial tls, X509ExtendedTrustManager trust, Set<String> roles) {
+        boolean agent = roles.contains(PeerIdentity.AGENT);
         SslContextBuilder ssl =
                 SslContextBuilder.forClient().keyManager(tls.keyManager()).trustManager(trust);
         Reconnecting reconnecting = new Reconnecting(tls);
         SslContext context = withoutResumption(build(ssl));
         NettyChannelBuilder builder =
                 NettyChannelBuilder.forAddress(endpoint.host(), endpoint.requirePort())
-                        .sslContext(context);
+                        .sslContext(context)
+                        .flowControlWindow(WINDOW_BYTES);
+        if (roles.contains(PeerIdentity.STORAGE)) {
+            builder.initialFlowControlWindow(WINDOW_BYTES);
+        }
         if (agent) {
             InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
                     builder, () -> BoundedNegotiator.toAgent("the agent at " + endpoint, context));
@@ -238,7 +245,6 @@ public final class GrpcTls {
         ManagedChannel channel =
                 builder.decompressorRegistry(UNCOMPRESSED)
                         .maxInboundMessageSize(Wire.MAX_MESSAGE_BYTES)
-                        .initialFlowControlWindow(WINDOW_BYTES)
                         .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
                         .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .keepAliveWithoutCalls(true)
