@@ -125,6 +125,16 @@ final class Orders {
                 if (e instanceof RemoteException.Unavailable said && said.fromServer()) {
                     throw e;
                 }
+                if (e instanceof RemoteException.Unknown said && said.fromServer()) {
+                    log.warn("storage {} has failed a job: {}", storage, e.getMessage());
+                    throw new IOException(
+                            "Storage "
+                                    + storage
+                                    + " runs, but could not read or write: its disk or its bucket"
+                                    + " fails. Its node's log says why, and within a minute the"
+                                    + " cluster's status. Mend that, then run the job again",
+                            e);
+                }
                 log.warn("storage {} was lost to a job: {}", storage, e.getMessage());
                 throw new IOException(
                         "Storage "

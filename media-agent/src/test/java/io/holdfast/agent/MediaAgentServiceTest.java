@@ -268,6 +268,21 @@ class MediaAgentServiceTest {
     }
 
     @Test
+    void aStorageThatCannotReadIsNotCalledSilent() throws Exception {
+        StuckStore store = new StuckStore();
+        store.released.countDown();
+        try (AgentFixture away =
+                new AgentFixture(
+                        dir.resolve("away"), store.over(new MemoryChunkStore(UUID.randomUUID())))) {
+            JobOrder order = away.backupOrder(source, "full").build();
+            Outcome backup = away.run(order).outcome;
+            store.unreadable = true;
+            Run restore = away.run(away.restoreOrder(order, backup, dir.resolve("to")).build());
+            assertThat(restore.outcome.getMessage()).contains("runs, but could not read or write");
+        }
+    }
+
+    @Test
     void aStorageThatDiesUnderAJobIsNamed() throws Exception {
         StuckStore stuck = new StuckStore();
         try (AgentFixture slow =

@@ -1,5 +1,6 @@
 package io.holdfast.agent;
 
+import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientView;
 import java.io.IOException;
@@ -16,9 +17,20 @@ final class StuckStore {
     /** Lets all go on, now and later. */
     final CountDownLatch released = new CountDownLatch(1);
 
+    /** Whether each read fails, as when a bucket is away. */
+    volatile boolean unreadable;
+
     private final class Frames extends ClientView.LentOn {
         Frames(ClientView.Frames lent) {
             super(lent);
+        }
+
+        @Override
+        public byte[] read(ChunkId id) throws IOException {
+            if (unreadable) {
+                throw new IOException("nothing answers at the bucket");
+            }
+            return super.read(id);
         }
 
         @Override

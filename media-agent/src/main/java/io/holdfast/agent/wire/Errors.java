@@ -181,7 +181,10 @@ public final class Errors {
                             ErrorDetail.Code.UNAUTHORIZED, text, "", null, cause);
             default ->
                     new RemoteException.Unknown(
-                            "Outcome unknown, the request may have been done: " + text, cause);
+                            "Outcome unknown, the request may have been done: " + text,
+                            cause,
+                            // What the transport makes up has a cause.
+                            status.getCode() == Status.Code.UNKNOWN && status.getCause() == null);
         };
     }
 

@@ -74,9 +74,21 @@ public abstract sealed class RemoteException extends IOException {
 
     /** May have been done: read back, or retry with the same operation id. */
     public static final class Unknown extends RemoteException {
+        private final boolean fromServer;
+
         /** Tells what was asked, and how the answer got lost. */
         public Unknown(String message, @Nullable Throwable cause) {
+            this(message, cause, false);
+        }
+
+        Unknown(String message, @Nullable Throwable cause, boolean fromServer) {
             super(message, cause);
+            this.fromServer = fromServer;
+        }
+
+        /** Whether the server has answered that it failed; else its answer got lost. */
+        public boolean fromServer() {
+            return fromServer;
         }
     }
 }
