@@ -178,6 +178,9 @@ final class BucketCommands {
             own.requirePresent();
             Optional<BucketSettings> before = before(own.folder());
             BucketSettings settings = settings(before);
+            if (settings.credentials().isPresent()) {
+                KeyFileRights.check(settings.credentials().get(), file).ifPresent(output::note);
+            }
             Bucket.Abilities server =
                     BucketStore.attach(own.folder(), settings, Bucket.Opener.INSTALLED);
             boolean changed = !before.equals(Optional.of(settings));
