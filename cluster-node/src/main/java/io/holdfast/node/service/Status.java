@@ -340,9 +340,11 @@ public final class Status {
 
     private List<StatusView.Store> stores(RecordView lookup) {
         List<Map.Entry<StatusView.Store, Callable<StatusView.Store>>> questions = new ArrayList<>();
-        for (DeviceResource device : lookup.devices()) {
+        // Several devices may be on one storage.
+        for (Endpoint storage :
+                lookup.devices().stream().map(DeviceResource::storage).distinct().toList()) {
             for (Site where : List.of(Site.LOCAL, Site.DR)) {
-                lookup.at(device.storage(), where)
+                lookup.at(storage, where)
                         .ifPresent(endpoint ->
                                 questions.add(
                                         Map.entry(
