@@ -57,7 +57,8 @@ final class Words {
                                         + server
                                         + " is not trusted, has ended, or is for another name;"
                                         + " --ca names an authority of your own";
-                        case SSLException _ -> "TLS with " + server + " fails; does it speak http?";
+                        case SSLException _ ->
+                                "TLS with " + server + " fails; perhaps it speaks http";
                         default -> null;
                     };
             if (why != null) {

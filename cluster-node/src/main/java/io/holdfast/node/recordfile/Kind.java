@@ -154,7 +154,7 @@ public enum Kind {
             Field.optional(
                     "snapshot",
                     Field.TRUTH,
-                    "Back up one moment, from a snapshot; its sources must be on btrfs. The two"
+                    "Back up one moment, from a snapshot; its sources must be on btrfs, or each backup fails. The two"
                             + " programs below then run around the snapshot alone."),
             Field.optional(
                     "runBefore",
