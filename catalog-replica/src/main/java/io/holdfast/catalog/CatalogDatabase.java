@@ -2,6 +2,7 @@ package io.holdfast.catalog;
 
 import io.holdfast.catalog.proto.v1.AddHistoryReply;
 import io.holdfast.catalog.proto.v1.AddHistoryRequest;
+import io.holdfast.catalog.proto.v1.ClientPieces;
 import io.holdfast.catalog.proto.v1.ReadHistoryReply;
 import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
 import io.holdfast.standard.Epoch;
@@ -67,6 +68,7 @@ public final class CatalogDatabase implements AutoCloseable {
     private final boolean mariaDb;
     private final SynchronousTransactionManager<Connection> transactions;
     private final CatalogTables tables;
+    private final PieceCounts counts;
     private final UUID database;
     private final AtomicLong durableSeq = new AtomicLong();
     private volatile Consumer<String> broken = why -> {};
@@ -99,6 +101,7 @@ public final class CatalogDatabase implements AutoCloseable {
         this.mariaDb = config.isMariaDb();
         this.transactions = CatalogContext.transactions(context);
         this.tables = CatalogTables.of(context);
+        this.counts = new PieceCounts(client -> read(() -> tables.history().pieces(client)));
         FenceEntity row =
                 transactions.executeWrite(status -> {
                     if (tables.fence().lock() == 0) {
@@ -347,7 +350,10 @@ public final class CatalogDatabase implements AutoCloseable {
 
     /** Answers a question of {@link CatalogHistory}. */
     public ReadHistoryReply readHistory(ReadHistoryRequest question) throws CatalogException {
-        return read(() -> tables.history().read(question)).setDatabase(database.toString()).build();
+        return read(() -> tables.history().read(question))
+                .addAllPieces(question.hasPieces() ? counts.all() : List.of())
+                .setDatabase(database.toString())
+                .build();
     }
 
     /** One piece, also a forgotten one. */
@@ -437,6 +443,7 @@ public final class CatalogDatabase implements AutoCloseable {
 
     /** Which database this is, and how far it has got. */
     public CatalogStatus status() throws CatalogException {
+        long pieces = counts.all().stream().mapToLong(ClientPieces::getPieces).sum();
         return read(() -> {
             Map<UUID, CatalogStatus.Applied> cursors = new HashMap<>();
             for (AppliedEntity row : tables.applied().findAll()) {
@@ -461,7 +468,7 @@ public final class CatalogDatabase implements AutoCloseable {
                     tables.outbox().firstSeq().orElse(last + 1),
                     last,
                     obeyed(tables.fence().findById(FenceEntity.ID).orElseThrow()),
-                    tables.tombstones().countLivePieces(),
+                    pieces,
                     cursors,
                     waiting,
                     product);
@@ -580,6 +587,8 @@ public final class CatalogDatabase implements AutoCloseable {
                 throw new CatalogException.Unknown(database, e);
             }
             throw new CatalogException.Unavailable(database, e);
+        } finally {
+            counts.changed(transaction.clients());
         }
         step.accept("committed");
         durableSeq.accumulateAndGet(transaction.lastSeq(), Math::max);

@@ -2,7 +2,9 @@ package io.holdfast.catalog;
 
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class CatalogWrite {
     private final CatalogTables tables;
     private final UUID database;
+    private final Set<String> clients = new HashSet<>();
     private Epoch epoch = new Epoch(0, Site.LOCAL);
     private long firstSeq;
     private long lastSeq;
@@ -51,6 +54,11 @@ final class CatalogWrite {
     /** The newest entry of the outbox, those of this write included. */
     long lastSeq() {
         return lastSeq;
+    }
+
+    /** The clients whose pieces it has changed. */
+    Set<String> clients() {
+        return clients;
     }
 
     /** Whether only the commit was left to do: a failure then leaves the outcome unknown. */
@@ -178,6 +186,7 @@ final class CatalogWrite {
         String id = row.piece().toString();
         PieceEntity there = tables.pieces().findById(id).orElse(null);
         if (there == null) {
+            clients.add(row.record().client().toString());
             tables.pieces()
                     .save(
                             CatalogCodec.piece(
@@ -193,6 +202,7 @@ final class CatalogWrite {
             return false;
         }
         if (there.rowSource().equals(CatalogCodec.REBUILT)) {
+            clients.addAll(List.of(there.clientId(), row.record().client().toString()));
             tables.pieces().update(CatalogCodec.piece(row, CatalogCodec.RECORDED));
             tables.fields().deleteOf(id);
             tables.fields().saveAll(CatalogCodec.optional(row));
@@ -214,6 +224,9 @@ final class CatalogWrite {
 
     private void bury(Tombstone tombstone) {
         if (!tables.tombstones().existsById(tombstone.piece().toString())) {
+            tables.pieces()
+                    .findById(tombstone.piece().toString())
+                    .ifPresent(piece -> clients.add(piece.clientId()));
             tables.tombstones()
                     .save(
                             new TombstoneEntity(

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -33,7 +34,7 @@ final class HistoryTables {
     private static final String PIECES =
             """
             SELECT c.client_id, c.pieces, n.piece_id, n.backup_time, n.size_bytes
-            FROM (SELECT client_id, COUNT(*) AS pieces FROM piece GROUP BY client_id) c
+            FROM (SELECT client_id, COUNT(*) AS pieces FROM piece p WHERE @ GROUP BY client_id) c
             JOIN piece n ON n.piece_id = (
                 SELECT p.piece_id FROM piece p WHERE p.client_id = c.client_id
                 AND NOT EXISTS (SELECT 1 FROM piece_tombstone t WHERE t.piece_id = p.piece_id)
@@ -131,11 +132,12 @@ final class HistoryTables {
                 ByteBuffer.wrap(CatalogCodec.hash(run.getJob() + run.getOutcomeValue())).getInt());
     }
 
+    /** Answers all but the question for pieces, which {@link PieceCounts} does. */
     ReadHistoryReply.Builder read(ReadHistoryRequest asked) {
         ReadHistoryReply.Builder reply = ReadHistoryReply.newBuilder();
         long day = asked.getDay();
         return switch (asked.getQuestionCase()) {
-            case QUESTION_NOT_SET -> reply;
+            case QUESTION_NOT_SET, PIECES -> reply;
             case DIGESTS ->
                     reply.putAllDigests(
                             numbers(
@@ -154,7 +156,6 @@ final class HistoryTables {
             case SUMS_SINCE_MICROS -> reply.addAllSums(since(asked.getSumsSinceMicros()));
             case RUNS_AFTER -> reply.addAllRuns(runs(day, asked.getRunsAfter()));
             case FILLS -> reply.addAllFills(fills(day));
-            case PIECES -> reply.addAllPieces(pieces());
         };
     }
 
@@ -219,14 +220,24 @@ final class HistoryTables {
     }
 
     /** Counts in an index, and takes the few forgotten ones off: no piece is looked up but these and the newest. */
-    private List<ClientPieces> pieces() {
+    List<ClientPieces> pieces(Optional<String> client) {
+        String whose = client.isPresent() ? "p.client_id = ?" : "1 = 1";
+        Object[] values = client.stream().toArray();
+        // The first table leads: all tombstones are fewer than all pieces, and may be more than one
+        // client's.
         Map<String, Long> forgotten =
                 numbers(
-                        "SELECT p.client_id, COUNT(*) FROM piece_tombstone t CROSS JOIN piece p"
-                                + " WHERE p.piece_id = t.piece_id GROUP BY p.client_id",
-                        row -> row.getString(1));
+                        "SELECT p.client_id, COUNT(*) FROM "
+                                + (client.isPresent()
+                                        ? "piece p CROSS JOIN piece_tombstone t"
+                                        : "piece_tombstone t CROSS JOIN piece p")
+                                + " WHERE p.piece_id = t.piece_id AND "
+                                + whose
+                                + " GROUP BY p.client_id",
+                        row -> row.getString(1),
+                        values);
         return query(
-                PIECES,
+                PIECES.replace("@", whose),
                 row ->
                         ClientPieces.newBuilder()
                                 .setClient(row.getString(1))
@@ -236,7 +247,8 @@ final class HistoryTables {
                                 .setNewestId(row.getString(3))
                                 .setNewestMicros(row.getLong(4))
                                 .setNewestBytes(row.getLong(5))
-                                .build());
+                                .build(),
+                values);
     }
 
     /** The second column of each row, by its key. */

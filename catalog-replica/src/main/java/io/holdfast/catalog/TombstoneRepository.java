@@ -19,10 +19,4 @@ interface TombstoneRepository extends CrudRepository<TombstoneEntity, String> {
             "SELECT piece_id FROM piece_tombstone WHERE piece_id > :after ORDER BY piece_id"
                     + " LIMIT :limit")
     List<String> after(String after, int limit);
-
-    /** Rows that have no tombstone. */
-    @Query(
-            "SELECT (SELECT COUNT(*) FROM piece) - COUNT(*) FROM piece_tombstone t"
-                    + " CROSS JOIN piece p WHERE p.piece_id = t.piece_id")
-    long countLivePieces();
 }

@@ -747,8 +747,10 @@ abstract class CatalogContractTest {
     void piecesOfAClientAreCountedWithoutTheForgotten() throws Exception {
         for (int n = 1; n <= 3; n++) {
             catalog.record(FIRST, row(n));
+            assertThat(catalog.status().pieces()).isEqualTo(n);
         }
         catalog.record(FIRST, row(4, Rows.OTHER_CLIENT, "/etc", "main"));
+        assertThat(catalog.status().pieces()).isEqualTo(4);
         catalog.forget(FIRST, piece(3), "over");
         catalog.forget(FIRST, piece(4), "over");
 
