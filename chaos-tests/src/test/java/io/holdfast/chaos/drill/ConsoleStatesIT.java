@@ -189,6 +189,8 @@ class ConsoleStatesIT extends ConsoleWalk {
         browser.open("/approvals");
         browser.press("Ask for four eyes");
         browser.press("Ask for four eyes");
+        browser.await("waits for a second person");
+        browser.look("approval-on");
         browser.press("Continue");
         browser.await("1 request waits for a second person");
     }

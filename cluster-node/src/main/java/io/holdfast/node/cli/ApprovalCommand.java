@@ -71,6 +71,9 @@ final class ApprovalCommand {
     private static int written(
             ClusterClient cluster, Output output, Function<NodeApi, Saved<Request>> call) {
         Saved<Request> saved = cluster.write(call);
+        if (saved.result().state() == ApprovalApi.State.WAITING) {
+            Hosted.leavesWaiting();
+        }
         output.saved(saved, withNext(saved.result()));
         return ExitCode.DONE;
     }

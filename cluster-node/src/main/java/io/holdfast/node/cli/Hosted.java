@@ -35,7 +35,7 @@ public final class Hosted implements AutoCloseable {
 
     private static final int SCRATCH_BYTES = 8 << 20;
     private static final Set<String> OWN_OPTIONS = Set.of("context", "json", "invite", "check");
-    private static final ScopedValue<Terminal> TERMINAL = ScopedValue.newInstance();
+    private static final ScopedValue<Answers> TERMINAL = ScopedValue.newInstance();
 
     private final Invocation invocation;
     private final String typed;
@@ -72,6 +72,13 @@ public final class Hosted implements AutoCloseable {
     /** The terminal of the command that this thread runs. */
     static Terminal terminal() {
         return TERMINAL.get();
+    }
+
+    /** Notes that the command of this thread, if it is such a one, leaves a request that waits. */
+    static void leavesWaiting() {
+        if (isCurrent()) {
+            TERMINAL.get().leavesWaiting();
+        }
     }
 
     /**
@@ -133,7 +140,7 @@ public final class Hosted implements AutoCloseable {
         return unconfirmed;
     }
 
-    /** Whether it has stopped at a request that waits for a second person. */
+    /** Whether it has left a request that waits for a second person. */
     public boolean isWaiting() {
         return waiting;
     }
@@ -145,6 +152,10 @@ public final class Hosted implements AutoCloseable {
     }
 
     private final class Answers implements Terminal {
+        void leavesWaiting() {
+            waiting = true;
+        }
+
         @Override
         public String readLine(String prompt) {
             if (!typed.strip().equalsIgnoreCase(cluster)) {

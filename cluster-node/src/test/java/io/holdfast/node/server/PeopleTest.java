@@ -12,10 +12,12 @@ import io.holdfast.node.people.Phone;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.InetAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -25,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -34,6 +37,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.subethamail.smtp.server.SMTPServer;
 
 /** People and scripts at the consoles of two real nodes, from the first link to the loss of the active site. */
 @Tag("slow")
@@ -134,6 +138,7 @@ class PeopleTest {
             assertThat(admin.get(LOCAL + "/access").body())
                     .contains("password and second factor", "ada@acme.example");
             await(() -> holdfast("audit list --json").contains("single sign-on as ada"));
+            aRequestWaitsAndIsToldByMail(admin);
             withoutALeader(admin, spare);
         }
     }
@@ -312,6 +317,40 @@ class PeopleTest {
         await(() -> !copy.isIn(DR));
         assertThat(thief.withCode(DR, code).body()).contains("used already");
         return found(scan.body(), "id=\"spares\">\\s*<li>([\\w-]+)");
+    }
+
+    private void aRequestWaitsAndIsToldByMail(Browser admin) throws Exception {
+        List<String> mails = new CopyOnWriteArrayList<>();
+        SMTPServer smtp =
+                SMTPServer.port(0)
+                        .bindAddress(InetAddress.getLoopbackAddress())
+                        .hostName("mail")
+                        .insertReceivedHeaders(false)
+                        .messageHandler((_, _, _, mail) ->
+                                mails.add(new String(mail, StandardCharsets.UTF_8)))
+                        .build();
+        smtp.start();
+        try {
+            holdfast(
+                    "alert add ops --via mail --to ops@acme.example --from backup@acme.example --tls none --gather 1s --smtp 127.0.0.1:"
+                            + smtp.getPortAllocated());
+            String run =
+                    admin.submit(LOCAL, "/do/approval/on", "")
+                            .headers()
+                            .firstValue("Location")
+                            .orElseThrow();
+            await(() -> !admin.get(LOCAL + run).body().contains(": running"));
+            assertThat(admin.get(LOCAL + run).body()).contains(": waits for a second person");
+            String request = found(holdfast("approval list"), "([0-9a-f-]{36})");
+            await(() ->
+                    mails.stream()
+                            .map(mail -> mail.replace("=\r\n", ""))
+                            .anyMatch(mail ->
+                                    mail.contains("admin asks to")
+                                            && mail.contains("holdfast approval show " + request)));
+        } finally {
+            smtp.stop();
+        }
     }
 
     private void withoutALeader(Browser admin, String spare) throws Exception {
