@@ -23,6 +23,7 @@ import java.util.function.Predicate;
  * @param history of 30 days; empty when the node could not tell
  * @param running the newest of the open jobs
  * @param rehearsals the newest first; empty when unknown, or not for this person
+ * @param seesAll whether this person may see the whole cluster
  * @param unknown why parts are missing
  */
 public record Overview(
@@ -31,6 +32,7 @@ public record Overview(
         List<JobView> running,
         List<StoreForecast> stores,
         Optional<List<OutlookView.Rehearsal>> rehearsals,
+        boolean seesAll,
         List<String> unknown) {
     private static final int NEEDS = 6;
 
@@ -139,7 +141,7 @@ public record Overview(
                                                 + " missed"
                                                 + cancelled(day))));
         if (!isAlone() && !status.mode().equals("DR")) {
-            rehearsals.map(Overview::rehearsed).ifPresent(figures::add);
+            figures.add(rehearsed());
         }
         if (history.isPresent()) {
             long troubled = count(c -> c.trouble() != null);
@@ -193,9 +195,22 @@ public record Overview(
                                         : "the other site is silent");
     }
 
-    private static Figure rehearsed(List<OutlookView.Rehearsal> all) {
+    private Figure rehearsed() {
         String link = "/dr#rehearsals";
         String label = "Back in service at DR in";
+        if (rehearsals.isEmpty()) {
+            return seesAll
+                    ? new Figure(
+                            link, label, "Unknown", "", "soft", "the rehearsals cannot be read")
+                    : new Figure(
+                            link,
+                            label,
+                            "Not shown",
+                            "",
+                            "soft",
+                            "rehearsals are for who sees all clients");
+        }
+        List<OutlookView.Rehearsal> all = rehearsals.get();
         if (all.isEmpty()) {
             return new Figure(link, label, "Unknown", "", "soft", "never rehearsed");
         }

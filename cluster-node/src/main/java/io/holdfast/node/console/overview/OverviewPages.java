@@ -36,6 +36,7 @@ class OverviewPages {
                 && visit.rights().may(Permission.CLIENTS)) {
             return visit.go("/start");
         }
+        boolean seesAll = visit.rights().may(Permission.VIEW);
         Set<String> unknown = new LinkedHashSet<>();
         return visit.page(
                 "overview/overview",
@@ -65,7 +66,7 @@ class OverviewPages {
                                                         Duration.ofSeconds(30),
                                                         NodeApi::storeForecasts))
                                 .orElse(List.of()),
-                        visit.rights().may(Permission.VIEW)
+                        seesAll
                                 ? ask(
                                         unknown,
                                         () ->
@@ -73,6 +74,7 @@ class OverviewPages {
                                                         "overview rehearsals",
                                                         OverviewPages::rehearsals))
                                 : Optional.empty(),
+                        seesAll,
                         List.copyOf(unknown)));
     }
 

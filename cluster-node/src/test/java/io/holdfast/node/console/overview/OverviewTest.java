@@ -100,6 +100,7 @@ class OverviewTest {
                         List.of(),
                         List.of(),
                         Optional.empty(),
+                        false,
                         List.of());
 
         assertThat(page.title()).isEqualTo(title);
@@ -107,6 +108,9 @@ class OverviewTest {
                 .isEqualTo(clients != null && clients.contains("n"));
         assertThat(page.figures().getFirst().tone())
                 .isEqualTo(answering.startsWith("local dr") ? "good" : "warn");
+        assertThat(page.figures().stream().anyMatch(figure -> figure.value().equals("Not shown")))
+                .as("that rehearsals are kept from this person, where there could be any")
+                .isEqualTo(active.equals("local") && !replication.equals("NONE"));
     }
 
     private static HistoryView.Client client(int is) {
