@@ -31,10 +31,12 @@ import org.junit.jupiter.api.Assumptions;
 
 /**
  * The {@code chromium} of the PATH, used as a person would. It collects what is wrong with the pages that it is shown, and
- * leaves pictures of them in {@code target/screens}.
+ * leaves pictures of them in {@code target/screens}: light on a desk and dark on a phone, and with {@code -Dholdfast.screens=all}
+ * also the other way round.
  */
 final class Chromium implements AutoCloseable {
     private static final Path SCREENS = Path.of("target/screens");
+    private static final boolean ALL_SCREENS = "all".equals(System.getProperty("holdfast.screens"));
     private static final int PATIENCE_MILLIS = 100_000;
     private static final int MOST_TABS = 100;
     private static final int MOST_BYTES = 200_000;
@@ -218,6 +220,12 @@ final class Chromium implements AutoCloseable {
                         "button-name",
                         "link-name",
                         "scrollable-region-focusable"));
+        if (ALL_SCREENS) {
+            dress(ColorScheme.LIGHT, 390);
+            judge(name + "-phone-light", List.of("color-contrast"));
+            dress(ColorScheme.DARK, 1280);
+            judge(name + "-dark", List.of("color-contrast"));
+        }
         dress(ColorScheme.LIGHT, 1280);
     }
 
