@@ -29,6 +29,9 @@ public record Placement(Site active, Map<Endpoint, Site> overrides) {
 
     /** The site that serves a local endpoint. */
     public Site of(Endpoint endpoint) {
+        if (overrides.isEmpty()) {
+            return active;
+        }
         Site exact = overrides.get(endpoint);
         if (exact != null) {
             return exact;

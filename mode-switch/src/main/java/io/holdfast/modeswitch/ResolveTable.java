@@ -66,7 +66,7 @@ public final class ResolveTable {
 
     /** The table of a resource DB; resources of other types are passed over. */
     public static ResolveTable of(Collection<Resource> resources) {
-        return new ResolveTable(
+        return of(
                 resources.stream()
                         .filter(r -> r.type() == Resource.Type.REPLICATION)
                         .map(ReplicationResource::of)
@@ -74,6 +74,14 @@ public final class ResolveTable {
                 resources.stream()
                         .filter(r -> r.type() == Resource.Type.CLIENT)
                         .map(ClientResource::of)
+                        .toList());
+    }
+
+    /** The same of what is read already. */
+    public static ResolveTable of(List<ReplicationResource> rows, List<ClientResource> clients) {
+        return new ResolveTable(
+                rows,
+                clients.stream()
                         .map(c -> new ClientAddress(c.name(), c.address(), c.drAddress()))
                         .toList());
     }

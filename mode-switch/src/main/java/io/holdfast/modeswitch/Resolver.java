@@ -70,6 +70,16 @@ public final class Resolver {
         return new Resolver(placement, table).resolve(identifier);
     }
 
+    /** Where the head of an identifier is dialled; empty when nothing maps it. */
+    public static Optional<Endpoint> endpoint(
+            Endpoint logical, Placement placement, ResolveTable table) {
+        try {
+            return Optional.of(new Resolver(placement, table).head(logical));
+        } catch (Unmapped _) {
+            return Optional.empty();
+        }
+    }
+
     private Resolution resolve(Identifier identifier) {
         try {
             Endpoint head = head(identifier.endpoint());

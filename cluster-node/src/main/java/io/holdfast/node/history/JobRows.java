@@ -28,10 +28,9 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The jobs of a record, searched and counted. Pure; a search looks at each job once. */
+/** The jobs of a record, searched and counted. Pure; a search among all clients looks at the time of each job, and further at those that are in time. */
 public final class JobRows {
     private static final long HOUR_MICROS = 3_600_000_000L;
     private static final int HOURS = 24;
@@ -39,7 +38,6 @@ public final class JobRows {
             Comparator.comparingLong(JobRecord::openedMicros);
 
     private final ClusterState state;
-    private final List<JobRecord> jobs;
     private final Set<UUID> lost;
     private final Predicate<JobRecord> proven;
     private final Map<UUID, String> names = new HashMap<>();
@@ -47,7 +45,6 @@ public final class JobRows {
     /** @param proven whether a job's piece may be shown at both sites */
     public JobRows(ClusterState state, Predicate<JobRecord> proven) {
         this.state = state;
-        this.jobs = state.jobs();
         this.lost = state.lostPieces();
         this.proven = proven;
     }
@@ -68,7 +65,15 @@ public final class JobRows {
         int[] failed = new int[HOURS];
         Map<String, Integer> outcomes = new HashMap<>();
         List<JobRecord> matching = new ArrayList<>();
-        for (JobRecord job : jobs.stream().filter(about(search, visible)).toList()) {
+        long oldest = Math.min(search.from(), firstHour * HOUR_MICROS);
+        Predicate<JobRecord> wanted = about(search, visible);
+        for (JobRecord job :
+                search.client() == null
+                        ? state.jobs()
+                        : state.jobsOf(RecordView.in(state).client(search.client()).id())) {
+            if ((job.openedMicros() < oldest && !runs(job)) || !wanted.test(job)) {
+                continue;
+            }
             String outcome = outcome(job);
             long hour = job.openedMicros() / HOUR_MICROS - firstHour;
             if (hour >= 0 && hour < HOURS) {
@@ -109,14 +114,11 @@ public final class JobRows {
     }
 
     private Predicate<JobRecord> about(Search search, Predicate<UUID> visible) {
-        UUID client =
-                search.client() == null ? null : RecordView.in(state).client(search.client()).id();
         String text =
                 Objects.requireNonNullElse(search.text(), "").strip().toLowerCase(Locale.ROOT);
         Map<UUID, Boolean> seen = new HashMap<>();
         return job ->
-                (client == null || client.equals(job.client()))
-                        && (search.kind() == null || search.kind().equals(job.kind()))
+                (search.kind() == null || search.kind().equals(job.kind()))
                         && seen.computeIfAbsent(job.client(), visible::test)
                         && (text.isEmpty()
                                 || (name(job) + " " + job.id() + " " + message(job))
@@ -197,18 +199,14 @@ public final class JobRows {
 
     /** Of a backup the one before, of the same sources; of a whole restore the backup that it reads. */
     private Optional<JobRecord> yardstick(JobRecord job) {
-        Stream<JobRecord> made = jobs.reversed().stream().filter(other -> other.row().isPresent());
         if (job.kind().equals("backup")) {
-            return made.filter(other ->
-                            other.client().equals(job.client())
-                                    && source(other).equals(source(job)))
+            return state.jobsOf(job.client()).stream()
+                    .filter(other -> other.row().isPresent() && source(other).equals(source(job)))
                     .findFirst();
         }
         return JobPlanner.pieceOf(job.job())
                 .filter(_ -> JobPlanner.writesWholePiece(job.job()))
-                .flatMap(piece ->
-                        made.filter(other -> other.row().orElseThrow().piece().equals(piece))
-                                .findFirst());
+                .flatMap(piece -> JobPlanner.makerOf(state, piece));
     }
 
     private static String source(JobRecord job) {
@@ -218,12 +216,10 @@ public final class JobRows {
     /** How many jobs of its client and kind have failed in a row, up to this one. */
     public int failures(JobRecord job) {
         return (int)
-                jobs.stream()
+                state.jobsOf(job.client()).stream()
                         .filter(other ->
-                                other.client().equals(job.client())
-                                        && other.kind().equals(job.kind())
+                                other.kind().equals(job.kind())
                                         && other.openedMicros() <= job.openedMicros())
-                        .sorted(BY_TIME.reversed())
                         .takeWhile(other -> outcome(other).equals("failed"))
                         .count();
     }

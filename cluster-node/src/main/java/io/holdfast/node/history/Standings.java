@@ -24,7 +24,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What each client can be restored to now. Pure; made by a few looks at each job of the record. */
+/** What each client can be restored to now. Pure; it looks at the newest jobs of the clients that it is asked for. */
 final class Standings {
     /** Who needs somebody, then who has no backup, then one at one site; of equals the less reliable, and the critical. */
     static final Comparator<HistoryView.Client> WORST_FIRST =
@@ -40,8 +40,8 @@ final class Standings {
     private final Predicate<JobRecord> proven;
     private final boolean forgottenProven;
     private final Optional<Map<String, ClientPieces>> pieces;
-    private final Map<UUID, List<JobRecord>> made;
-    private final Map<UUID, Long> keptAlone;
+    private final Map<UUID, Long> atOneSite;
+    private final Map<UUID, Long> gone;
     private final Set<UUID> lost;
     private final Function<UUID, Optional<Long>> restorable;
     private final Map<UUID, RecoveryTime.Measured> restores;
@@ -65,15 +65,19 @@ final class Standings {
         this.forgottenProven = forgottenProven;
         this.pieces = pieces;
         ClusterState state = record.state();
-        made =
-                state.jobs().stream()
-                        .filter(job -> job.row().isPresent())
-                        .collect(Collectors.groupingBy(JobRecord::client));
-        keptAlone =
-                state.expiries().stream()
-                        .filter(e -> !e.isEverywhere())
-                        .collect(Collectors.groupingBy(Expiry::client, Collectors.counting()));
+        atOneSite =
+                Stream.concat(
+                                state.expiries().stream()
+                                        .filter(e -> !e.isEverywhere())
+                                        .map(Expiry::client),
+                                state.unprotectedPieces().stream().map(JobRecord::client))
+                        .collect(Collectors.groupingBy(client -> client, Collectors.counting()));
         lost = state.lostPieces();
+        gone =
+                lost.stream()
+                        .flatMap(id -> state.job(id).stream())
+                        .filter(job -> job.row().isPresent() && !job.isExpired())
+                        .collect(Collectors.groupingBy(JobRecord::client, Collectors.counting()));
         restorable = ScheduledBackups.restorable(state, now);
         restores = RecoveryTime.measurements(record);
         for (Needs.Fact fact :
@@ -87,26 +91,22 @@ final class Standings {
 
     HistoryView.Client of(RecordView.Client client, Tally.Line sums) {
         ClientResource view = client.view();
-        List<JobRecord> jobs = made.getOrDefault(client.id(), List.of());
         Optional<ClientPieces> listed =
                 pieces.map(all ->
                         all.getOrDefault(
                                 client.id().toString(), ClientPieces.getDefaultInstance()));
         Optional<Point> newest =
-                restorable.apply(client.id()).flatMap(began -> newest(began, jobs, listed));
-        long gone = 0;
-        long alone = keptAlone.getOrDefault(client.id(), 0L);
-        for (JobRecord job : jobs) {
-            if (lost.contains(job.id()) && !job.isExpired()) {
-                gone++;
-            } else if (job.isUnprotectedPiece()) {
-                alone++;
-            }
-        }
-        long points = listed.isPresent() ? Math.max(0, listed.get().getPieces() - gone) : -1;
-        if (!forgottenProven) {
-            alone = points - jobs.stream().filter(job -> !job.isExpired() && isAtBoth(job)).count();
-        }
+                restorable.apply(client.id()).flatMap(began -> newest(client.id(), began, listed));
+        long points =
+                listed.map(l -> Math.max(0, l.getPieces() - gone.getOrDefault(client.id(), 0L)))
+                        .orElse(-1L);
+        long alone =
+                forgottenProven
+                        ? atOneSite.getOrDefault(client.id(), 0L)
+                        : points
+                                - made(client.id())
+                                        .filter(job -> !job.isExpired() && isAtBoth(job))
+                                        .count();
         RecoveryTime.Measured restore = restores.get(client.id());
         return new HistoryView.Client(
                 client.id(),
@@ -133,16 +133,19 @@ final class Standings {
                 new String(sums.strip));
     }
 
+    /** The jobs of a client that have made a piece, newest first. */
+    private Stream<JobRecord> made(UUID client) {
+        return record.state().jobsOf(client).stream().filter(job -> job.row().isPresent());
+    }
+
     /** @param began when the newest good backup did, which may be forgotten, expired or lost since */
-    private Optional<Point> newest(
-            long began, List<JobRecord> jobs, Optional<ClientPieces> listed) {
-        if (jobs.stream().noneMatch(job -> job.openedMicros() == began)) {
+    private Optional<Point> newest(UUID client, long began, Optional<ClientPieces> listed) {
+        if (made(client).noneMatch(job -> job.openedMicros() == began)) {
             return listed.isEmpty()
                     ? Optional.of(new Point(began, forgottenProven, -1))
                     : forgotten(began, listed.get());
         }
-        return jobs.stream()
-                .sorted(Comparator.comparingLong(JobRecord::openedMicros).reversed())
+        return made(client)
                 .filter(job ->
                         job.openedMicros() <= began
                                 && job.isGoodBackup()
@@ -153,7 +156,7 @@ final class Standings {
                         new Point(job.openedMicros(), isAtBoth(job), job.totals().sourceBytes()))
                 .or(() ->
                         listed.filter(l ->
-                                        jobs.stream()
+                                        made(client)
                                                 .allMatch(job ->
                                                         job.openedMicros() > l.getNewestMicros()))
                                 .flatMap(l -> forgotten(began, l)));

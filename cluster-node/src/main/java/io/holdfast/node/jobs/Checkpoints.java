@@ -125,7 +125,7 @@ public final class Checkpoints {
             return List.of();
         }
         RecordView lookup = RecordView.in(state);
-        return state.jobs().stream()
+        return state.checkpointedJobs().stream()
                 .filter(JobRecord::awaitsSuccessor)
                 .filter(j ->
                         lookup.client(j.client())
@@ -174,10 +174,7 @@ public final class Checkpoints {
     /** For the status: one sentence for each checkpointed backup that is not done with. */
     public static List<String> sentences(RecordView lookup) {
         List<String> all = new ArrayList<>();
-        for (JobRecord job : lookup.state().jobs()) {
-            if (job.state() != JobState.CHECKPOINTED) {
-                continue;
-            }
+        for (JobRecord job : lookup.state().checkpointedJobs()) {
             String name =
                     lookup.client(job.client())
                             .map(c -> c.view().name())

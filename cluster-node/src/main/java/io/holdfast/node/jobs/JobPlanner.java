@@ -16,6 +16,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogRecord;
@@ -36,7 +37,6 @@ import io.holdfast.standard.Uuid7;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -290,6 +290,14 @@ public final class JobPlanner {
         return new Identifier(location.endpoint(), "READ", params, location.location());
     }
 
+    /** The backup that has made a piece, while the record has it. */
+    public static Optional<JobRecord> makerOf(ClusterState state, UUID piece) {
+        // Twice turned over, the bits are what they were.
+        return piece.version() == 7 && piece.variant() == 2
+                ? state.job(pieceFor(piece)).filter(job -> job.row().isPresent())
+                : Optional.empty();
+    }
+
     /** The piece that a job writes or reads; empty when its identifiers name none. */
     public static Optional<UUID> pieceOf(Job job) {
         Job.Pair pair = job.pairs().getFirst();
@@ -405,6 +413,9 @@ public final class JobPlanner {
 
     /** Whether a backup of this input is one of all sources that its client has now. */
     public static boolean covers(Identifier input, ClientResource client) {
+        if (input.params().isEmpty() && client.sources().equals(List.of(input.location()))) {
+            return true; // the usual case, which a status asks of every client
+        }
         List<String> parts = parts(input);
         List<String> sources = parts.isEmpty() ? List.of(input.location()) : parts;
         return client.sources().stream()
@@ -555,11 +566,9 @@ public final class JobPlanner {
         Client client = clientOf(lookup, job);
         CatalogRecord row = row(lookup, job, 0, Map.of());
         List<JobRecord> before =
-                lookup.state().jobs().stream()
-                        .filter(j -> j.client().equals(client.id()))
+                lookup.state().jobsOf(client.id()).stream()
                         .filter(j -> j.pieceHeader().isPresent())
                         .filter(j -> j.expiredMicros() == 0)
-                        .sorted(Comparator.comparingLong(JobRecord::openedMicros).reversed())
                         .limit(KNOWN_PIECES)
                         .toList();
         // Of one that failed, nobody but the agent has seen a number.

@@ -4,7 +4,6 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
-import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.PolicyResource;
@@ -12,13 +11,14 @@ import io.holdfast.standard.Uuid7;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * How a client stands to the RPO of its policy: what changed within that time may be lost, and no more. Pure.
@@ -45,75 +45,76 @@ public record RecoveryPoint(
     private static final Duration FIRST_PAUSE = Duration.ofMinutes(5);
     private static final Duration LONGEST_PAUSE = Duration.ofHours(6);
 
-    /** What is known of the backups of a client's own sources; those of other paths hold no target. */
-    private static final class History {
-        final Duration target;
-        final String source;
-        final boolean atBothSites;
-        final List<JobRecord> ended = new ArrayList<>();
-        boolean busy;
-
-        History(Duration target, String source, boolean atBothSites) {
-            this.atBothSites = atBothSites;
-            this.target = target;
-            this.source = source;
+    /** Of each client whose policy has one. Looks at the newest jobs of these. */
+    public static Map<UUID, RecoveryPoint> all(RecordView lookup, long nowMicros) {
+        Set<UUID> busy =
+                lookup.state().openJobs().stream()
+                        .filter(job -> isBackup(job, nowMicros))
+                        .map(JobRecord::client)
+                        .collect(Collectors.toSet());
+        Map<UUID, RecoveryPoint> points = new HashMap<>();
+        for (Client client : lookup.clients()) {
+            UUID id = client.id();
+            target(lookup, client)
+                    .map(target -> of(lookup, client, target, busy.contains(id), nowMicros))
+                    .ifPresent(point -> points.put(id, point));
         }
+        return points;
+    }
 
-        void add(JobRecord job) {
-            if (job.state() == JobState.OPEN) {
-                busy = true;
-            } else if (job.job().pairs().getFirst().input().location().equals(source)) {
-                ended.add(job);
+    private static boolean isBackup(JobRecord job, long nowMicros) {
+        return job.kind().equals("backup") && !Moment.isToCome(job.openedMicros(), nowMicros);
+    }
+
+    /** What the backups of a client's own sources tell, read from the newest on, and no further than it takes. */
+    private static final class History {
+        final List<JobRecord> good = new ArrayList<>();
+
+        /** Those since the newest good one. */
+        final List<JobRecord> failed = new ArrayList<>();
+
+        Optional<JobRecord> green = Optional.empty();
+
+        History(RecordView lookup, Client client, long nowMicros) {
+            boolean atBothSites =
+                    !lookup.state().hasOneSite()
+                            && lookup.policy(client).greenAt() == PolicyResource.GreenAt.DR_DATA;
+            String source = client.view().sourcePath();
+            for (JobRecord job : lookup.state().jobsOf(client.id())) {
+                if (good.size() == SAMPLES && green.isPresent()) {
+                    break;
+                }
+                if (isBackup(job, nowMicros)
+                        && job.state() != JobState.OPEN
+                        && job.job().pairs().getFirst().input().location().equals(source)) {
+                    add(job, !atBothSites || job.isProtected());
+                }
             }
         }
 
-        private List<JobRecord> good() {
-            return ended.stream()
-                    .filter(JobRecord::isGoodBackup)
-                    .sorted(Comparator.comparingLong(JobRecord::openedMicros).reversed())
-                    .toList();
+        private void add(JobRecord job, boolean isWhereWanted) {
+            if (!job.isGoodBackup()) {
+                if (good.isEmpty()) {
+                    failed.add(job);
+                }
+                return;
+            }
+            if (good.size() < SAMPLES) {
+                good.add(job);
+            }
+            if (green.isEmpty() && isWhereWanted) {
+                green = Optional.of(job);
+            }
         }
 
         /** The slowest of the newest ones. Waiting for the other site does not count: it may be lost for days. */
-        private static long takes(List<JobRecord> good) {
-            return good.stream()
-                    .limit(SAMPLES)
-                    .mapToLong(job -> job.endedMicros() - job.openedMicros())
-                    .max()
-                    .orElse(0);
-        }
-    }
-
-    /** Of each client whose policy has one. Looks at all jobs once. */
-    public static Map<UUID, RecoveryPoint> all(RecordView lookup, long nowMicros) {
-        ClusterState state = lookup.state();
-        Map<UUID, History> histories = new HashMap<>();
-        for (Client client : lookup.clients()) {
-            target(lookup, client)
-                    .ifPresent(target ->
-                            histories.put(
-                                    client.id(),
-                                    new History(
-                                            target,
-                                            client.view().sourcePath(),
-                                            !lookup.state().hasOneSite()
-                                                    && lookup.policy(client).greenAt()
-                                                            == PolicyResource.GreenAt.DR_DATA)));
-        }
-        if (histories.isEmpty()) {
-            return Map.of();
-        }
-        for (JobRecord job : state.jobs()) {
-            History history = histories.get(job.client());
-            if (history != null
-                    && job.kind().equals("backup")
-                    && !Moment.isToCome(job.openedMicros(), nowMicros)) {
-                history.add(job);
+        long takes() {
+            long slowest = 0;
+            for (JobRecord job : good) {
+                slowest = Math.max(slowest, job.endedMicros() - job.openedMicros());
             }
+            return slowest;
         }
-        Map<UUID, RecoveryPoint> points = new HashMap<>();
-        histories.forEach((client, history) -> points.put(client, of(client, history)));
-        return points;
     }
 
     private static Optional<Duration> target(RecordView lookup, Client client) {
@@ -126,40 +127,29 @@ public record RecoveryPoint(
         }
     }
 
-    private static RecoveryPoint of(UUID client, History history) {
-        List<JobRecord> good = history.good();
-        long takes = History.takes(good);
-        long target = micros(history.target);
-        long added = client.version() == 7 ? Uuid7.epochMillis(client) * 1000 : 0;
+    private static RecoveryPoint of(
+            RecordView lookup, Client client, Duration rpo, boolean busy, long nowMicros) {
+        History history = new History(lookup, client, nowMicros);
+        List<JobRecord> good = history.good;
+        long takes = history.takes();
+        long target = micros(rpo);
+        long added = client.id().version() == 7 ? Uuid7.epochMillis(client.id()) * 1000 : 0;
         long since = good.isEmpty() ? added : good.getFirst().openedMicros();
-        long green =
-                good.stream()
-                        .filter(job -> !history.atBothSites || job.isProtected())
-                        .map(JobRecord::openedMicros)
-                        .findFirst()
-                        .orElse(added);
+        long green = history.green.map(JobRecord::openedMicros).orElse(added);
         // Twice what it took and more, and a tenth of the target: jobs wait for each other, and for
         // scheduled ones.
         long due =
                 good.isEmpty()
                         ? since + micros(FIRST_AFTER)
                         : since + Math.max(0, target - takes * 5 / 2 - target / 10);
-        List<JobRecord> failed =
-                history.ended.stream()
-                        .filter(job -> !job.isGoodBackup() && job.openedMicros() > since)
-                        .toList();
+        List<JobRecord> failed = history.failed;
         if (!failed.isEmpty()) {
             long pause = micros(FIRST_PAUSE) << Math.min(failed.size() - 1, 10);
             long last = failed.stream().mapToLong(JobRecord::endedMicros).max().orElseThrow();
             due = Math.max(due, last + Math.min(pause, Math.min(target, micros(LONGEST_PAUSE))));
         }
         return new RecoveryPoint(
-                history.target,
-                since,
-                green,
-                Duration.of(takes, ChronoUnit.MICROS),
-                due,
-                history.busy);
+                rpo, since, green, Duration.of(takes, ChronoUnit.MICROS), due, busy);
     }
 
     private static long micros(Duration duration) {

@@ -1,15 +1,16 @@
 package io.holdfast.node.jobs;
 
+import com.google.common.collect.MapMaker;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobTotals;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -25,6 +26,10 @@ public record RecoveryTime(Duration target, Optional<Measured> measured) {
     /** A restore of less says more about its beginning than about its speed. */
     private static final int LEAST_PART = 10;
 
+    /** What the jobs of a record tell, for as long as a record has this very list of them. */
+    private static final Map<List<JobRecord>, Map<UUID, Measured>> TOLD =
+            new MapMaker().weakKeys().makeMap();
+
     /**
      * What a restore tells.
      *
@@ -33,7 +38,7 @@ public record RecoveryTime(Duration target, Optional<Measured> measured) {
      */
     public record Measured(Duration takes, long atMicros) {}
 
-    /** Of each client whose policy has one. Looks at all jobs once. */
+    /** Of each client whose policy has one. */
     public static Map<UUID, RecoveryTime> all(RecordView lookup) {
         Map<UUID, Duration> targets = new HashMap<>();
         for (Client client : lookup.clients()) {
@@ -53,32 +58,27 @@ public record RecoveryTime(Duration target, Optional<Measured> measured) {
 
     /** Of each client that has such a restore among the jobs of the record, whatever its policy. */
     public static Map<UUID, Measured> measurements(RecordView lookup) {
-        List<JobRecord> made =
-                lookup.state().jobs().stream()
-                        .filter(job -> job.kind().equals("restore") && job.state().isComplete())
-                        .toList();
-        if (made.isEmpty()) {
-            return Map.of();
-        }
-        Map<UUID, UUID> owners = new HashMap<>();
-        Map<UUID, JobRecord> newest = new HashMap<>();
-        for (JobRecord job : lookup.state().jobs()) {
-            if (job.isGoodBackup()) {
-                job.row().ifPresent(row -> owners.put(row.piece(), job.client()));
-                newest.merge(job.client(), job, RecoveryTime::later);
-            }
-        }
-        Map<UUID, JobRecord> restores = new HashMap<>();
-        for (JobRecord job : made) {
-            JobPlanner.pieceOf(job.job())
-                    .map(owners::get)
-                    .filter(owner -> tells(job, Objects.requireNonNull(newest.get(owner))))
-                    .ifPresent(owner -> restores.merge(owner, job, RecoveryTime::later));
-        }
+        return TOLD.computeIfAbsent(lookup.state().jobs(), _ -> measure(lookup.state()));
+    }
+
+    private static Map<UUID, Measured> measure(ClusterState state) {
         Map<UUID, Measured> all = new HashMap<>();
-        restores.forEach((client, job) ->
-                all.put(client, measured(job, Objects.requireNonNull(newest.get(client)))));
-        return all;
+        for (JobRecord restore : state.restores()) {
+            JobPlanner.pieceOf(restore.job())
+                    .flatMap(piece -> JobPlanner.makerOf(state, piece))
+                    .filter(JobRecord::isGoodBackup)
+                    .flatMap(read ->
+                            state.jobsOf(read.client()).stream()
+                                    .filter(JobRecord::isGoodBackup)
+                                    .findFirst())
+                    .filter(newest -> tells(restore, newest))
+                    .ifPresent(newest ->
+                            all.merge(
+                                    newest.client(),
+                                    measured(restore, newest),
+                                    RecoveryTime::later));
+        }
+        return Map.copyOf(all);
     }
 
     private static Optional<Duration> target(RecordView lookup, Client client) {
@@ -89,12 +89,13 @@ public record RecoveryTime(Duration target, Optional<Measured> measured) {
         }
     }
 
-    private static JobRecord later(JobRecord a, JobRecord b) {
-        return a.openedMicros() > b.openedMicros() ? a : b;
+    private static Measured later(Measured a, Measured b) {
+        return a.atMicros() > b.atMicros() ? a : b;
     }
 
     private static boolean tells(JobRecord restore, JobRecord backup) {
-        return restore.totals().bytesRead() > 0
+        return restore.state().isComplete()
+                && restore.totals().bytesRead() > 0
                 && !JobPlanner.isDryRun(restore.job())
                 && restore.totals().bytesRead() >= backup.totals().sourceBytes() / LEAST_PART;
     }

@@ -206,11 +206,7 @@ public final class Scheduler {
 
     public static Optional<ScheduleResource> schedule(RecordView lookup, Client client) {
         try {
-            return lookup.state()
-                    .resource(Resource.Type.SCHEDULE, lookup.group(client).schedule())
-                    .map(VersionedResource::resource)
-                    .map(ScheduleResource::of)
-                    .filter(s -> !s.isOfRehearsals());
+            return lookup.schedule(client).filter(s -> !s.isOfRehearsals());
         } catch (ApiException e) {
             return Optional.empty();
         }

@@ -22,6 +22,7 @@ import io.holdfast.standard.Mbr;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Retention;
+import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Site;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +33,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,11 +48,16 @@ public final class RecordView {
     /** Each version of a client is read once, for as long as a record has it: its addresses and rules take long to check. */
     private static final Map<Resource, Client> READ = new MapMaker().weakKeys().makeMap();
 
+    /** The same for each list of them all. */
+    private static final Map<List<VersionedResource>, List<Client>> LISTED =
+            new MapMaker().weakKeys().makeMap();
+
     private final ClusterState state;
     private final Placement placement;
 
-    /** Read when they are first asked for: one status asks seven times. */
-    private volatile @Nullable List<Client> clients;
+    private final Map<String, GroupResource> groups = new ConcurrentHashMap<>();
+
+    private final Map<String, Optional<ScheduleResource>> schedules = new ConcurrentHashMap<>();
 
     /** By the name of the group. */
     private final Map<String, PolicyResource> policies = new ConcurrentHashMap<>();
@@ -174,19 +179,9 @@ public final class RecordView {
     }
 
     public List<Client> clients() {
-        List<Client> known = clients;
-        if (known == null) {
-            known = readClients();
-            clients = known;
-        }
-        return known;
-    }
-
-    private List<Client> readClients() {
-        return state.resources(Resource.Type.CLIENT).stream()
-                .map(VersionedResource::resource)
-                .map(RecordView::read)
-                .toList();
+        return LISTED.computeIfAbsent(
+                state.resources(Resource.Type.CLIENT),
+                all -> all.stream().map(client -> read(client.resource())).toList());
     }
 
     private static Client read(Resource client) {
@@ -194,7 +189,18 @@ public final class RecordView {
     }
 
     public GroupResource group(Client client) {
-        return GroupResource.of(named(Resource.Type.GROUP, client.view().group(), client));
+        return groups.computeIfAbsent(
+                client.view().group(),
+                name -> GroupResource.of(named(Resource.Type.GROUP, name, client)));
+    }
+
+    /** The schedule that a client's group names; empty when there is no such one. */
+    public Optional<ScheduleResource> schedule(Client client) {
+        return schedules.computeIfAbsent(
+                group(client).schedule(),
+                name ->
+                        state.resource(Resource.Type.SCHEDULE, name)
+                                .map(found -> ScheduleResource.of(found.resource())));
     }
 
     public PolicyResource policy(Client client) {
@@ -336,22 +342,12 @@ public final class RecordView {
 
     /** Where a local endpoint is served at a site; empty when nothing maps it. */
     public Optional<Endpoint> at(Endpoint local, Site site) {
-        if (site == Site.LOCAL) {
-            return Optional.of(local); // a status asks for each client
-        }
-        Identifier probe = new Identifier(local, "READ", List.of(), "");
-        return switch (resolve(probe, site)) {
-            case Resolution.Resolved resolved -> Optional.of(resolved.identifier().endpoint());
-            case Resolution.Refused _ -> Optional.empty();
-        };
+        return Resolver.endpoint(local, Placement.at(site), state.addresses());
     }
 
     /** Where a local endpoint is served now; empty when nothing maps it. */
     public Optional<Endpoint> now(Endpoint local) {
-        return switch (resolve(new Identifier(local, "READ", List.of(), ""))) {
-            case Resolution.Resolved resolved -> Optional.of(resolved.identifier().endpoint());
-            case Resolution.Refused _ -> Optional.empty();
-        };
+        return Resolver.endpoint(local, placement, state.addresses());
     }
 
     public IdentifierView view(String logical) {

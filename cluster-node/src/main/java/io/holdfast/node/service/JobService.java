@@ -15,6 +15,7 @@ import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
 import io.holdfast.node.view.Views;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
@@ -239,10 +240,12 @@ final class JobService {
     /** Newest first. */
     List<JobView> jobs(Requests.JobFilter filter) {
         RecordView lookup = this.lookup.get();
-        Optional<UUID> client =
-                Optional.ofNullable(filter.client()).map(lookup::client).map(Client::id);
-        return lookup.state().jobs().stream()
-                .filter(j -> client.isEmpty() || j.client().equals(client.get()))
+        ClusterState state = lookup.state();
+        List<JobRecord> jobs =
+                filter.client() != null
+                        ? state.jobsOf(lookup.client(filter.client()).id())
+                        : filter.state() == JobView.State.OPEN ? state.openJobs() : state.jobs();
+        return jobs.stream()
                 .filter(j ->
                         filter.state() == null || JobRunner.stateOf(j.state()) == filter.state())
                 .sorted(

@@ -17,8 +17,6 @@ import io.holdfast.standard.Site;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** What the record says of changes of the active site: the last one, and the next. Pure. */
@@ -40,19 +38,14 @@ public final class Outlook {
                         .map(ClientResource::name)
                         .sorted()
                         .toList();
-        // Nobody reads these sources there. Where their backups lie is needed all the same.
-        Set<String> unread =
-                unbacked.stream()
-                        .map(c -> Views.identifiers(lookup, c).getFirst())
-                        .collect(Collectors.toSet());
         return new OutlookView(
                 Views.ledgerAhead(state, Optional.empty()).entries(),
                 lookup.clients().size() - unbacked.size(),
                 critical,
                 waiting.size() - critical.size(),
-                Views.unmapped(lookup, to).stream()
-                        .filter(i -> !unread.contains(i.logical()))
-                        .toList(),
+                // Nobody reads the other sources there. Where their backups lie is needed all the
+                // same.
+                Views.unmapped(lookup, to, c -> RecordView.unbacked(c.view(), to).isEmpty()),
                 RehearsalReports.inShort(all(state, Resource.Type.REHEARSAL)),
                 all(state, Resource.Type.SCHEDULE)
                         .map(ScheduleResource::of)

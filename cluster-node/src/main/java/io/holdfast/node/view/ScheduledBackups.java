@@ -15,7 +15,6 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.ReplState;
-import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TimeSpan;
 import io.holdfast.standard.Uuid7;
@@ -35,7 +34,7 @@ import java.util.stream.Collectors;
 
 /**
  * How old each client's newest good backup is, and what became of the scheduled ones, and of the newest. Pure. It looks
- * at every client and every job once.
+ * at every client, and at its newest jobs.
  */
 public final class ScheduledBackups {
     private ScheduledBackups() {}
@@ -49,7 +48,6 @@ public final class ScheduledBackups {
                 open.merge(job.client(), job.openedMicros(), Math::max);
             }
         }
-        Map<UUID, JobRecord> newest = newest(lookup, now);
         List<Fact> facts = new ArrayList<>();
         Map<String, Optional<Instant>> starts = new HashMap<>();
         for (Client client : lookup.clients()) {
@@ -70,7 +68,7 @@ public final class ScheduledBackups {
                                                                     now.minus(Needs.LATE))))
                             .filter(due -> micros(due) >= addedMicros(client.id()));
             long good = backed(state, client.id(), now).orElse(0L);
-            JobRecord last = newest.get(client.id());
+            JobRecord last = newest(state, client, now).orElse(null);
             if (suspended && started.filter(due -> micros(due) > good).isPresent()) {
                 facts.add(new Fact.Suspended(client.view().name(), good, active));
             } else if (started.filter(due -> micros(due) > good).isPresent()) {
@@ -164,15 +162,12 @@ public final class ScheduledBackups {
     /** For each client, when the newest good backup began that the active site is known to have. */
     public static Function<UUID, Optional<Long>> restorable(ClusterState state, Instant now) {
         Set<UUID> clients = stranded(state).keySet();
-        Map<UUID, Long> before = new HashMap<>();
-        if (!clients.isEmpty()) {
-            state.jobs().stream()
-                    .filter(job -> job.isGoodBackup() && job.isProtected())
-                    .forEach(job -> before.merge(job.client(), job.openedMicros(), Math::max));
-        }
         return client ->
                 clients.contains(client)
-                        ? Optional.ofNullable(before.get(client))
+                        ? state.jobsOf(client).stream()
+                                .filter(job -> job.isGoodBackup() && job.isProtected())
+                                .map(JobRecord::openedMicros)
+                                .findFirst()
                         : backed(state, client, now);
     }
 
@@ -181,42 +176,34 @@ public final class ScheduledBackups {
         Optional<Long> newest = state.backedMicros(client);
         return newest.filter(at -> Moment.isToCome(at, micros(now))).isEmpty()
                 ? newest
-                : state.jobs().stream()
-                        .filter(job -> job.client().equals(client) && job.isGoodBackup())
+                : state.jobsOf(client).stream()
+                        .filter(JobRecord::isGoodBackup)
                         .map(JobRecord::openedMicros)
                         .filter(at -> !Moment.isToCome(at, micros(now)))
-                        .max(Long::compare);
+                        .findFirst();
     }
 
-    /** Of each client, the newest backup of its own sources that has come to an end by itself. */
-    private static Map<UUID, JobRecord> newest(RecordView lookup, Instant now) {
-        Map<UUID, ClientResource> clients = new HashMap<>();
-        lookup.clients().forEach(c -> clients.put(c.id(), c.view()));
-        Map<UUID, JobRecord> newest = new HashMap<>();
-        for (JobRecord job : lookup.state().jobs().reversed()) {
-            JobRecord known = newest.get(job.client());
-            if ((known == null || known.openedMicros() < job.openedMicros())
-                    && job.kind().equals("backup")
+    /** The newest backup of a client's own sources that has come to an end by itself. */
+    private static Optional<JobRecord> newest(ClusterState state, Client client, Instant now) {
+        for (JobRecord job : state.jobsOf(client.id())) {
+            if (job.kind().equals("backup")
                     && !Moment.isToCome(job.openedMicros(), micros(now))
                     && (job.state().isComplete() || job.state() == JobState.FAILED)
-                    && clients.containsKey(job.client())
-                    && JobPlanner.covers(
-                            job.job().pairs().getFirst().input(), clients.get(job.client()))) {
-                newest.put(job.client(), job);
+                    && JobPlanner.covers(job.job().pairs().getFirst().input(), client.view())) {
+                return Optional.of(job);
             }
         }
-        return newest;
+        return Optional.empty();
     }
 
     /** The clients whose newest backup has warned, of whatever. Not each warning needs somebody. */
     public static List<Need> warned(RecordView lookup, Instant now) {
-        return newest(lookup, now).values().stream()
-                .filter(job -> job.state() == JobState.COMPLETE_WITH_WARNINGS)
-                .flatMap(job ->
-                        lookup
-                                .client(job.client())
-                                .filter(c -> !c.view().retired())
-                                .map(c -> ClientNeeds.warned(c.view().name(), run(job)))
+        return lookup.clients().stream()
+                .filter(client -> !client.view().retired())
+                .flatMap(client ->
+                        newest(lookup.state(), client, now)
+                                .filter(job -> job.state() == JobState.COMPLETE_WITH_WARNINGS)
+                                .map(job -> ClientNeeds.warned(client.view().name(), run(job)))
                                 .stream())
                 .toList();
     }

@@ -34,11 +34,15 @@ import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Site;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -295,7 +299,30 @@ public final class Views {
 
     /** The identifiers in use, catalogs' among them, that cannot be dialled while a site is active. */
     public static List<IdentifierView> unmapped(RecordView lookup, Site active) {
-        Set<String> all = new LinkedHashSet<>(inUse(lookup));
+        return unmapped(lookup, active, _ -> true);
+    }
+
+    /** The same with the sources of those clients alone that are {@code read} there. */
+    static List<IdentifierView> unmapped(
+            RecordView lookup, Site active, Predicate<RecordView.Client> read) {
+        Set<String> all = new LinkedHashSet<>();
+        // The outputs of one group and catalog have the same addresses: one of them is tried.
+        Map<List<?>, Boolean> refused = new HashMap<>();
+        for (RecordView.Client client : lookup.clients()) {
+            if (read.test(client) && lookup.at(client.view().address(), active).isEmpty()) {
+                all.add(source(client));
+            }
+            if (refused.computeIfAbsent(
+                    List.of(client.view().group(), client.view().catalog()),
+                    _ ->
+                            output(lookup, client)
+                                    .map(Identifier::parse)
+                                    .filter(output ->
+                                            lookup.view(output, active).physical() == null)
+                                    .isPresent())) {
+                output(lookup, client).ifPresent(all::add);
+            }
+        }
         lookup.catalogs()
                 .forEach(c ->
                         all.add(new Identifier(c.address(), "READ", List.of(), "").toString()));
@@ -313,16 +340,18 @@ public final class Views {
 
     /** The logical identifiers of a client's backups: its source, and where its pieces go. */
     public static List<String> identifiers(RecordView lookup, RecordView.Client client) {
-        List<String> all = new ArrayList<>();
-        all.add(
-                new Identifier(
-                                client.view().address(),
-                                "READ",
-                                List.of(),
-                                client.view().sourcePath())
-                        .toString());
+        return Stream.concat(Stream.of(source(client)), output(lookup, client).stream()).toList();
+    }
+
+    private static String source(RecordView.Client client) {
+        return new Identifier(
+                        client.view().address(), "READ", List.of(), client.view().sourcePath())
+                .toString();
+    }
+
+    private static Optional<String> output(RecordView lookup, RecordView.Client client) {
         try {
-            all.add(
+            return Optional.of(
                     JobPlanner.backup(lookup, client, "/", new UUID(0, 0), new UUID(0, 0))
                             .pairs()
                             .getFirst()
@@ -331,8 +360,8 @@ public final class Views {
                             .replace(",piece:" + new UUID(0, 0), ""));
         } catch (ApiException e) {
             LOG.debug("client {} has no output to show: {}", client.view().name(), e.getMessage());
+            return Optional.empty();
         }
-        return all;
     }
 
     /** What a failover now would list. */

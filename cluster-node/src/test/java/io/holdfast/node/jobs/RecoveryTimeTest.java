@@ -14,6 +14,7 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.Uuid7;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -28,7 +29,15 @@ import org.junit.jupiter.api.Test;
 class RecoveryTimeTest {
     private final TestCluster cluster =
             TestCluster.create().set(new UUID(0x70, 1), Map.of("rto", "1h"));
-    private final JobRecord backup = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
+    private final JobRecord backup = backUp(Uuid7.of(1, 2, 3));
+
+    private JobRecord backUp(UUID id) {
+        RecordView lookup = cluster.lookup();
+        Job job =
+                JobPlanner.backup(
+                        lookup, lookup.client("crit"), "/data", id, JobPlanner.pieceFor(id));
+        return cluster.complete(cluster.open(job, "backup", TestCluster.CRIT, "full"));
+    }
 
     /** Onto another client: whose data it is counts. */
     private void restore(int number, Duration takes, long files, long bytes) {

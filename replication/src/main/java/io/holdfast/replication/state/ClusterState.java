@@ -13,11 +13,13 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -109,7 +111,7 @@ public final class ClusterState {
         return s.resources.named(type, name);
     }
 
-    /** All resources of a type, by name; the cost grows with these alone. */
+    /** All resources of a type, by name: the very same list for as long as no resource changes. */
     public List<VersionedResource> resources(Resource.Type type) {
         return s.resources.ofType(type);
     }
@@ -140,6 +142,21 @@ public final class ClusterState {
     /** All jobs, oldest id first. */
     public List<JobRecord> jobs() {
         return s.jobs.lists().all();
+    }
+
+    /** The jobs of one client, the one that began last first. Looks at no others. */
+    public List<JobRecord> jobsOf(UUID client) {
+        return s.jobs.byClient.get(client).orElse(List.of());
+    }
+
+    /** The restores, oldest id first. */
+    public List<JobRecord> restores() {
+        return s.jobs.lists().restores();
+    }
+
+    /** The jobs that a planned move has stopped, oldest id first. */
+    public List<JobRecord> checkpointedJobs() {
+        return s.jobs.lists().checkpointed();
     }
 
     /**
@@ -305,9 +322,8 @@ public final class ClusterState {
 
     /** What a loss of the active site would put into the loss ledger now. */
     public List<JobRecord> atRisk() {
-        return s.jobs.byId
-                .values()
-                .filter(j -> j.state() == JobState.OPEN || j.isUnprotectedPiece())
+        return Stream.concat(openJobs().stream(), s.jobs.lists().unprotected().stream())
+                .sorted(Comparator.comparing(JobRecord::id))
                 .toList();
     }
 

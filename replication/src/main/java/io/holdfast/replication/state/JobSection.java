@@ -7,6 +7,9 @@ import io.holdfast.replication.state.Reply.Code;
 import io.holdfast.replication.state.Reply.Done;
 import io.holdfast.replication.state.Reply.Refused;
 import io.holdfast.standard.Epoch;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -18,7 +21,15 @@ import org.jspecify.annotations.Nullable;
 final class JobSection extends Section {
     private static final int OLDEST_LOOKED_AT = 64;
 
+    private static final Comparator<JobRecord> NEWEST_FIRST =
+            Comparator.comparingLong(JobRecord::openedMicros)
+                    .thenComparing(JobRecord::id)
+                    .reversed();
+
     PersistentMap<UUID, JobRecord> byId = PersistentMap.empty();
+
+    /** The same jobs by client, the newest first. */
+    PersistentMap<UUID, List<JobRecord>> byClient = PersistentMap.empty();
 
     /** How many are kept no more. */
     long dropped;
@@ -35,10 +46,38 @@ final class JobSection extends Section {
         super(all);
     }
 
-    /** The one way by which a job is written. */
+    /** Writes a job, and tells of it. */
     void put(JobRecord job) {
         all.tell(new RecordEvent.JobChanged(byId.get(job.id()), job));
+        keep(job);
+    }
+
+    /** The one way by which a job is written. */
+    void keep(JobRecord job) {
+        byId.get(job.id()).ifPresent(this::unlist);
         byId = byId.with(job.id(), job);
+        List<JobRecord> own = new ArrayList<>(byClient.get(job.client()).orElse(List.of()));
+        own.add(-1 - Collections.binarySearch(own, job, NEWEST_FIRST), job);
+        byClient = byClient.with(job.client(), Collections.unmodifiableList(own));
+    }
+
+    private void unlist(JobRecord job) {
+        List<JobRecord> own = new ArrayList<>(byClient.get(job.client()).orElseThrow());
+        own.remove(Collections.binarySearch(own, job, NEWEST_FIRST));
+        byClient =
+                own.isEmpty()
+                        ? byClient.without(job.client())
+                        : byClient.with(job.client(), Collections.unmodifiableList(own));
+    }
+
+    /** Begins with the jobs that were read from bytes. */
+    void begin(SortedMap<UUID, JobRecord> jobs) {
+        byId = PersistentMap.copyOf(jobs);
+        SortedMap<UUID, List<JobRecord>> own = new TreeMap<>();
+        jobs.values()
+                .forEach(job -> own.computeIfAbsent(job.client(), _ -> new ArrayList<>()).add(job));
+        own.replaceAll((_, some) -> some.stream().sorted(NEWEST_FIRST).toList());
+        byClient = PersistentMap.copyOf(own);
     }
 
     /** The jobs of one map, in the lists that pages and loops ask for again and again. */
@@ -46,7 +85,9 @@ final class JobSection extends Section {
             PersistentMap<UUID, JobRecord> of,
             List<JobRecord> all,
             List<JobRecord> open,
-            List<JobRecord> unprotected) {}
+            List<JobRecord> unprotected,
+            List<JobRecord> checkpointed,
+            List<JobRecord> restores) {}
 
     /** Made when they are first asked for, and kept while no job changes. */
     @SuppressWarnings("ReferenceEquality") // a map that has changed is another one
@@ -59,7 +100,9 @@ final class JobSection extends Section {
                             byId,
                             jobs,
                             jobs.stream().filter(j -> j.state() == JobState.OPEN).toList(),
-                            jobs.stream().filter(JobRecord::isUnprotectedPiece).toList());
+                            jobs.stream().filter(JobRecord::isUnprotectedPiece).toList(),
+                            jobs.stream().filter(j -> j.state() == JobState.CHECKPOINTED).toList(),
+                            jobs.stream().filter(j -> j.kind().equals("restore")).toList());
             lists = known;
         }
         return known;
@@ -286,6 +329,7 @@ final class JobSection extends Section {
 
     private void forget(JobRecord job) {
         byId = byId.without(job.id());
+        unlist(job);
         dropped++;
         if (job.isGoodBackup()
                 && backed.get(job.client()).equals(Optional.of(job.openedMicros()))) {

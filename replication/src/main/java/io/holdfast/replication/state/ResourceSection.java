@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,12 @@ final class ResourceSection extends Section {
     List<Fork> forks = List.of();
 
     private Addresses addresses = new Addresses();
+    private volatile @Nullable Lists lists;
+
+    /** The resources of one map, of those types that were asked for. */
+    private record Lists(
+            PersistentMap<UUID, VersionedResource> of,
+            Map<Resource.Type, List<VersionedResource>> byType) {}
 
     /** The resolver's table of all states that have the same addresses. */
     private static final class Addresses {
@@ -70,8 +77,18 @@ final class ResourceSection extends Section {
         return names.get(key(type, name)).flatMap(byId::get);
     }
 
-    /** By name; the cost grows with these alone. */
+    /** By name. Made when they are first asked for, and kept while no resource changes. */
+    @SuppressWarnings("ReferenceEquality") // a map that has changed is another one
     List<VersionedResource> ofType(Resource.Type type) {
+        Lists known = lists;
+        if (known == null || known.of() != byId) {
+            known = new Lists(byId, new ConcurrentHashMap<>());
+            lists = known;
+        }
+        return known.byType().computeIfAbsent(type, this::find);
+    }
+
+    private List<VersionedResource> find(Resource.Type type) {
         List<VersionedResource> found = new ArrayList<>();
         String prefix = key(type, "");
         var named = names.from(prefix);

@@ -162,7 +162,7 @@ final class SitesChange {
                                 new Command.DeleteResource(r.id(), Command.ANY_VERSION)));
         for (JobRecord job : all.view().jobs()) {
             if (job.isProtected()) {
-                all.jobs.byId = all.jobs.byId.with(job.id(), job.protectedAt(0));
+                all.jobs.keep(job.protectedAt(0));
             }
         }
         for (Expiry e : keptByDr()) { // it was declared lost, and these with it

@@ -170,7 +170,7 @@ final class StateCodec {
         }
         s.resources.byId = PersistentMap.copyOf(resources);
         s.resources.names = PersistentMap.copyOf(names);
-        s.jobs.byId = PersistentMap.copyOf(jobs);
+        s.jobs.begin(jobs);
         s.journal.operations = PersistentMap.copyOf(operations);
         s.journal.operationOrder = PersistentMap.copyOf(order);
         return State.parseFrom(rest.build().toByteString());

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.modeswitch.ChangeKind;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -59,6 +62,32 @@ class ClusterStateProperties {
             assertThat(often.resources()).as("seed %d", seed).isEqualTo(once.resources());
             assertThat(often.epochs()).as("seed %d", seed).isEqualTo(once.epochs());
         }
+    }
+
+    @Test
+    void whatIsListedByClientOrTypeIsWhatTheStateHas() {
+        for (long seed = 1; seed <= 20; seed++) {
+            ClusterState state = ClusterState.empty();
+            long index = 0;
+            for (Entry entry : history(new Random(seed), 150)) {
+                state = state.apply(entry, index++).state();
+                assertListed(state);
+            }
+            assertListed(ClusterState.parse(state.toBytes()));
+        }
+    }
+
+    static void assertListed(ClusterState state) {
+        state.jobs().stream()
+                .sorted(Comparator.comparingLong(JobRecord::openedMicros))
+                .collect(Collectors.groupingBy(JobRecord::client))
+                .forEach((client, jobs) ->
+                        assertThat(state.jobsOf(client)).isEqualTo(jobs.reversed()));
+        assertThat(state.resources(Resource.Type.CLIENT))
+                .containsExactlyInAnyOrderElementsOf(
+                        state.resources().stream()
+                                .filter(r -> r.resource().type() == Resource.Type.CLIENT)
+                                .toList());
     }
 
     @Test

@@ -96,6 +96,7 @@ class SitesChangeTest {
         done(with(Site.DR, List.of()));
         assertThat(state.resources()).isEqualTo(before);
         assertThat(state.unprotectedPieces()).hasSize(1);
+        ClusterStateProperties.assertListed(state);
         assertThat(state.repl().mode()).isEqualTo(ReplState.Mode.ASYNC);
     }
 
@@ -140,5 +141,6 @@ class SitesChangeTest {
         }
         assertThat(state.unprotectedPieces().size()).isEqualTo(101);
         assertThat(state.jobs().size()).isLessThan(ClusterState.MAX_JOBS + 101);
+        ClusterStateProperties.assertListed(state);
     }
 }

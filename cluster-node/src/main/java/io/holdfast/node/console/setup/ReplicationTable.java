@@ -82,11 +82,11 @@ public record ReplicationTable(
     static ReplicationTable of(Function<String, List<ResourceView>> views) {
         Function<String, Stream<Resource>> all =
                 type -> views.apply(type).stream().map(ResourceView::toResource);
+        List<ClientResource> read = all.apply("client").map(ClientResource::of).toList();
         ResolveTable table =
                 ResolveTable.of(
-                        Stream.concat(all.apply("replication"), all.apply("client")).toList());
-        List<ClientResource> clients =
-                all.apply("client").map(ClientResource::of).filter(c -> !c.retired()).toList();
+                        all.apply("replication").map(ReplicationResource::of).toList(), read);
+        List<ClientResource> clients = read.stream().filter(c -> !c.retired()).toList();
         Map<String, List<Use>> byRule = new HashMap<>();
         List<Gap> gaps = new ArrayList<>();
         Map<String, String> examples = new LinkedHashMap<>();
