@@ -13,6 +13,7 @@ import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.Timestamp;
 import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.OwnStore;
 import io.holdfast.node.init.ClusterFiles;
@@ -40,6 +41,7 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.CronSchedule;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Uuid7;
@@ -70,7 +72,7 @@ import java.util.stream.Gatherers;
 
 /**
  * Gives a new cluster of two nodes, which has run once and is stopped, the past that {@code ops/bench/console} needs: clients
- * that were backed up three times a day. The record is made by its own commands, the catalogs by their own code. The stores get
+ * that were backed up three times a day, and restored once a week, by a policy with an RPO and an RTO. The record is made by its own commands, the catalogs by their own code. The stores get
  * a sealed, empty tree for each job of the record, since they check that; older pieces are rows alone. No agent runs.
  */
 public final class GrownCluster {
@@ -123,8 +125,11 @@ public final class GrownCluster {
                         grown.index);
             }
             System.out.printf(
-                    "%,d clients, %,d pieces, %,d jobs in the record%n",
-                    grown.sources.size(), catalog.status().pieces(), grown.state.jobs().size());
+                    "%,d clients, %,d pieces, %,d jobs in the record, %,d of them restores%n",
+                    grown.sources.size(),
+                    catalog.status().pieces(),
+                    grown.state.jobs().size(),
+                    grown.state.restores().size());
         }
         copyRows(CatalogHome.folder(local), CatalogHome.folder(dr));
     }
@@ -167,6 +172,11 @@ public final class GrownCluster {
                                 ZoneOffset.UTC,
                                 "incremental")
                         .toResource(schedule.id()));
+        put(
+                ResourceView.of(state.resources(Resource.Type.POLICY).getFirst().resource(), 0)
+                        .with("rpo", "4d")
+                        .with("rto", "4h")
+                        .toResource());
         DomainKeyResource key =
                 DomainKeyResource.of(
                         state.resources(Resource.Type.DOMAIN_KEY).getFirst().resource());
@@ -262,6 +272,9 @@ public final class GrownCluster {
                     rows.add(
                             new CatalogPiece(
                                     new CatalogRow(piece.record(), piece.id()), Optional.empty()));
+                    if (recorded && dice.nextInt(21) == 0) {
+                        restore(source, piece.record());
+                    }
                     if (recorded) {
                         stores.forEach(store ->
                                 commits.add(
@@ -316,6 +329,35 @@ public final class GrownCluster {
                         Optional.empty()));
         apply(new Command.ProtectedMark(job.id()));
         return piece;
+    }
+
+    private void restore(Source source, CatalogRecord row) {
+        UUID id = Uuid7.of(now / 1000, dice);
+        apply(
+                new Command.JobOpened(
+                        JobPlanner.restore(
+                                row,
+                                source.client(),
+                                "/restored",
+                                null,
+                                List.of(),
+                                Overwrite.REFUSE,
+                                false,
+                                null,
+                                id),
+                        "restore",
+                        source.client().id(),
+                        ""));
+        now += dice.nextInt(60_000_000, 1_800_000_000);
+        apply(
+                new Command.JobEnded(
+                        id,
+                        JobState.COMPLETE,
+                        Optional.empty(),
+                        Optional.empty(),
+                        new JobTotals(184_220, 0, source.bytes(), source.bytes(), 0, 0, 0),
+                        "",
+                        Optional.empty()));
     }
 
     private void put(Resource resource) {
