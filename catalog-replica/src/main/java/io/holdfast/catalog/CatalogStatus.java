@@ -53,7 +53,12 @@ public record CatalogStatus(
      * @param piece that it is about
      * @param reason why
      */
-    public record Aside(UUID origin, long seq, UUID piece, String reason) {}
+    public record Aside(UUID origin, long seq, UUID piece, String reason) {
+        /** Whether all that the row lacks is its piece at that site. */
+        public boolean awaitsPiece() {
+            return reason.endsWith(GatedBatch.NOT_DURABLE);
+        }
+    }
 
     /**
      * A cursor into another database's outbox.

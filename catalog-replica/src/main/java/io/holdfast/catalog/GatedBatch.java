@@ -22,6 +22,9 @@ record GatedBatch(
         @Nullable OutboxEntry waiting,
         String why) {
 
+    /** How the reason ends of a row that waits for its piece. */
+    static final String NOT_DURABLE = " is not durable at this site";
+
     /** How many entries may wait before nobody looks whether one behind them can be applied. */
     private static final int LOOK_AHEAD = 50;
 
@@ -78,7 +81,7 @@ record GatedBatch(
         try {
             return gate.isDurable(row.header())
                     ? null
-                    : "its PIECE frame " + row.header() + " is not durable at this site";
+                    : "its PIECE frame " + row.header() + NOT_DURABLE;
         } catch (IOException e) {
             return "its storage could not be asked: " + e.getMessage();
         }

@@ -25,9 +25,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -291,10 +293,18 @@ public final class CatalogPump {
         return true;
     }
 
+    /** A large backup that smaller ones have overtaken on the line needs nobody. */
     private void note(Way way, List<CatalogStatus.Aside> waiting) {
+        Set<UUID> underWay =
+                waiting.isEmpty()
+                        ? Set.of()
+                        : record.get().unprotectedPieces().stream()
+                                .map(job -> job.row().orElseThrow().piece())
+                                .collect(Collectors.toSet());
         aside.put(
                 way,
                 waiting.stream()
+                        .filter(a -> !(a.awaitsPiece() && underWay.contains(a.piece())))
                         .map(a ->
                                 "The row of piece "
                                         + a.piece()

@@ -195,6 +195,24 @@ class CatalogPumpTest {
     }
 
     @Test
+    void aBackupThatWasOvertakenNeedsNobody() throws Exception {
+        JobRecord large = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
+        CatalogRow overtaken =
+                new CatalogRow(large.row().orElseThrow(), large.pieceHeader().orElseThrow());
+        CatalogRow unheardOf = row(7, "main");
+        missing.addAll(List.of(overtaken.header(), unheardOf.header()));
+        Served main = local("main", 1);
+        var _ = pump.round();
+        main.record(overtaken, unheardOf, row(8, "main"));
+
+        var _ = pump.round();
+        assertThat(pump.round()).isFalse();
+
+        assertThat(dr.pieces()).containsExactly(piece(8));
+        assertThat(pump.setAside()).singleElement().asString().contains(piece(7).toString());
+    }
+
+    @Test
     void eachOfTwoLocalCatalogsHasItsOwnClients() throws Exception {
         Served main = local("main", 1);
         Served second = local("second", 3);

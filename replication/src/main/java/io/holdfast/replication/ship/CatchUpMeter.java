@@ -54,6 +54,13 @@ final class CatchUpMeter {
         }
     }
 
+    /** This frame was sent before its turn; what is said of it afterwards counts no more. */
+    synchronized void movedAhead(LogPosition after, long bytes) {
+        if (after.compareTo(walked) > 0) {
+            moved(after, bytes);
+        }
+    }
+
     private boolean counts(LogPosition after) {
         return !now.done() && after.compareTo(end) <= 0;
     }

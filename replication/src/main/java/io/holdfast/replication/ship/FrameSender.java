@@ -22,9 +22,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends frames over one connection of a {@link Shipper}: asks what the peer lacks, sends that, commits pieces, and
- * notes each outcome in the shipper's book. The shipper says when; only its thread comes here.
+ * notes each outcome in the shipper's book. Between any two frames the {@link Overtaker} may take its turn. The shipper
+ * says when; only its thread comes here.
  */
-final class FrameSender {
+final class FrameSender implements Overtaker.Line {
     private static final Logger log = LoggerFactory.getLogger(Shipper.class);
     private static final int COMMIT_ROUNDS = 1_000;
 
@@ -51,6 +52,7 @@ final class FrameSender {
     private final StorageClient client;
     private final ShipBook book;
     private final CatchUpMeter meter;
+    private final Overtaker overtaker;
     private final Connection connection;
     private LogPosition next;
     private long sent;
@@ -61,12 +63,14 @@ final class FrameSender {
             StorageClient client,
             ShipBook book,
             CatchUpMeter meter,
+            Overtaker overtaker,
             Connection connection) {
         this.local = local;
         this.peerName = peerName;
         this.client = client;
         this.book = book;
         this.meter = meter;
+        this.overtaker = overtaker;
         this.connection = connection;
         this.next = book.floor();
     }
@@ -91,10 +95,13 @@ final class FrameSender {
     void ship(List<ChunkStore.Tailed> batch) throws IOException {
         List<ChunkId> ids = new ArrayList<>(batch.size());
         batch.forEach(frame -> ids.add(frame.id()));
-        BitSet missing = client.missing(connection.session(), ids);
-        connection.heard();
+        var _ = overtaker.takeTurn(this); // also where the first frame fails again and again
+        BitSet missing = missing(ids);
         for (int i = 0; i < batch.size() && connection.goOn(); i++) {
             ChunkStore.Tailed frame = batch.get(i);
+            if (!missing.get(i) && overtaker.hasSent(frame.id())) {
+                meter.movedAhead(frame.after(), frame.frameBytes());
+            }
             if (frame.kind() == FrameKind.PIECE) {
                 piece(frame, missing.get(i));
             } else if (missing.get(i)) {
@@ -105,8 +112,40 @@ final class FrameSender {
             }
             next = frame.after();
             book.mark(sent, next);
+            if (overtaker.takeTurn(this)) {
+                missing = missing(ids);
+            }
         }
         connection.put().flush();
+    }
+
+    @Override
+    public void settle() throws IOException {
+        connection.put().awaitDurable(sent);
+    }
+
+    @Override
+    public BitSet missing(List<ChunkId> ids) throws IOException {
+        BitSet missing = client.missing(connection.session(), ids);
+        connection.heard();
+        return missing;
+    }
+
+    @Override
+    public void put(byte[] frame) throws IOException {
+        sent = connection.put().put(frame);
+        book.moved(frame.length);
+    }
+
+    @Override
+    public List<ChunkId> commit(byte[] pieceFrame) throws IOException {
+        settle();
+        CommitResult result = client.commitPiece(connection.session(), pieceFrame);
+        connection.heard();
+        if (result.committed()) {
+            book.moved(pieceFrame.length);
+        }
+        return result.missing();
     }
 
     /** Gives the peer those of the expected pieces that it lacks and this store has. */
@@ -120,7 +159,7 @@ final class FrameSender {
         if (pieces.isEmpty()) {
             return;
         }
-        BitSet missing = client.missing(connection.session(), pieces);
+        BitSet missing = missing(pieces);
         for (int i = missing.nextSetBit(0);
                 i >= 0 && connection.goOn();
                 i = missing.nextSetBit(i + 1)) {
@@ -165,8 +204,7 @@ final class FrameSender {
         } catch (StoreException.Corrupt | StoreException.Missing e) {
             return Optional.of(String.valueOf(e.getMessage()));
         }
-        sent = connection.put().put(bytes);
-        book.moved(bytes.length);
+        put(bytes);
         book.held(id);
         return Optional.empty();
     }
@@ -191,17 +229,15 @@ final class FrameSender {
         }
         Set<ChunkId> tried = new HashSet<>();
         for (int round = 0; ; round++) {
-            connection.put().awaitDurable(sent);
-            CommitResult result = client.commitPiece(connection.session(), bytes);
-            connection.heard();
-            if (result.committed()) {
-                book.moved(bytes.length);
+            List<ChunkId> lacks = commit(bytes);
+            if (lacks.isEmpty()) {
                 meter.moved(frame.after(), frame.frameBytes());
                 book.committed(id);
                 return;
             }
             boolean progress = false;
-            for (ChunkId lacking : result.missing()) {
+            for (ChunkId lacking : lacks) {
+                var _ = overtaker.takeTurn(this);
                 if (tried.add(lacking) && send(lacking).isEmpty()) {
                     progress = true;
                 }
@@ -214,14 +250,11 @@ final class FrameSender {
                         "Piece {} stays unshipped to {}: {} frames are missing there",
                         id,
                         peerName,
-                        result.missing().size());
+                        lacks.size());
                 book.stuck(
                         next,
                         new ShipStatus.Unshipped(
-                                id,
-                                frame.after(),
-                                result.missing()
-                                        .subList(0, Math.min(100, result.missing().size()))));
+                                id, frame.after(), lacks.subList(0, Math.min(100, lacks.size()))));
                 return;
             }
         }
@@ -232,7 +265,7 @@ final class FrameSender {
      * for each level, and a client makes its manifest as deep as it likes. Takes two bits for each frame of the store.
      */
     private void offerAllBelow(ChunkId piece) throws IOException {
-        connection.put().awaitDurable(sent);
+        settle();
         UUID pins = UUID.randomUUID();
         try {
             HeldWalk walk = new HeldWalk(local.frames(pins));
@@ -254,9 +287,9 @@ final class FrameSender {
     }
 
     private void offer(List<ChunkId> ids) throws IOException {
-        BitSet missing = client.missing(connection.session(), ids);
-        connection.heard();
+        BitSet missing = missing(ids);
         for (int i = missing.nextSetBit(0); i >= 0; i = missing.nextSetBit(i + 1)) {
+            var _ = overtaker.takeTurn(this);
             var _ = send(ids.get(i));
         }
     }

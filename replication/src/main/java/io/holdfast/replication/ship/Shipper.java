@@ -70,6 +70,7 @@ public final class Shipper implements AutoCloseable {
     private final ShipBook book = new ShipBook();
     private final CatchUpMeter meter = new CatchUpMeter();
     private volatile Supplier<List<ChunkId>> expected = List::of;
+    private final Overtaker overtaker;
     private final Context.CancellableContext calls = Context.ROOT.withCancellation();
     private final Thread thread;
 
@@ -121,6 +122,7 @@ public final class Shipper implements AutoCloseable {
         this.cursorFolder = cursorFolder;
         this.options = options;
         this.clock = clock;
+        this.overtaker = new Overtaker(local, () -> expected.get(), options.retryDamage());
         this.client =
                 new StorageClient(
                         peer,
@@ -159,7 +161,8 @@ public final class Shipper implements AutoCloseable {
 
     /**
      * Says which pieces the peer should have by now and is not known to have. Of these, it is given what it lacks, also
-     * where the cursor says that it has everything. Asked for in the shipper's thread when nothing else is to do.
+     * where the cursor says that it has everything; and they overtake a long backlog ({@link Overtaker}). Asked for in the
+     * shipper's thread, oldest first.
      */
     public void expect(Supplier<List<ChunkId>> pieces) {
         expected = pieces;
@@ -474,6 +477,7 @@ public final class Shipper implements AutoCloseable {
             saved = from;
             book.begin(from);
             meter.forget();
+            overtaker.forget();
             problemsBefore = 0;
             log.info("Shipping to {}, store {}, from {}", peerName, incarnation, from);
         }
@@ -519,7 +523,7 @@ public final class Shipper implements AutoCloseable {
         Run(StorageSession session, StorageClient.PutStream put) {
             this.session = session;
             this.put = put;
-            this.sender = new FrameSender(local, peerName, client, book, meter, this);
+            this.sender = new FrameSender(local, peerName, client, book, meter, overtaker, this);
         }
 
         @Override
@@ -594,6 +598,7 @@ public final class Shipper implements AutoCloseable {
         private void idle() throws IOException {
             put.awaitDurable(sender.sent());
             book.durable(sender.sent());
+            overtaker.forget();
             advanced();
             meter.reached(book.position());
             long now = System.nanoTime();

@@ -27,6 +27,8 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,6 +40,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -546,6 +549,54 @@ class ShipperTest {
     private static GcEvent.Order order() {
         long micros = System.nanoTime() / 1_000;
         return new GcEvent.Order(ONE, micros, micros, 0);
+    }
+
+    /** In the order of the log the small piece comes after 15 s, and last. */
+    @Test
+    void aBackupOvertakesWhatAnotherClientHasWritten() throws Exception {
+        ChunkId flood = commit(local, TestFrames.ofAnother(1, 1_500));
+        ChunkId header = commit(local, TestFrames.piece(2, 3, 1_000));
+        AtomicBoolean slow = new AtomicBoolean(true);
+        answersInItsPlace(
+                watched(
+                        (call, arguments) -> {
+                            if (call.equals("append") && slow.get()) {
+                                Thread.sleep(10);
+                            }
+                        }));
+        Shipper shipper = shipper(local);
+        shipper.expect(() -> List.of(flood, header));
+        shipper.start();
+
+        await("the small piece", () -> peer.holds(header));
+        assertThat(peer.holds(flood)).isFalse();
+        slow.set(false);
+        awaitCaughtUp(shipper);
+        assertThat(DeltaPlan.of(local.inventory(), peer.inventory()).bytes()).isZero();
+        assertThat(shipper.status().piecesCommitted()).isEqualTo(2);
+        await("the end of the catch-up", () -> shipper.status().catchUp().done());
+        assertThat(shipper.status().catchUp().bytesMissing())
+                .isEqualTo(local.usage().frameBytes());
+    }
+
+    private interface Watcher {
+        void before(String call, Object[] arguments) throws Exception;
+    }
+
+    /** The peer's store, with somebody who hears of each call first. */
+    private ChunkStore watched(Watcher watcher) {
+        return (ChunkStore)
+                Proxy.newProxyInstance(
+                        ChunkStore.class.getClassLoader(),
+                        new Class<?>[] {ChunkStore.class},
+                        (_, method, arguments) -> {
+                            watcher.before(method.getName(), arguments);
+                            try {
+                                return method.invoke(peer, arguments);
+                            } catch (InvocationTargetException e) {
+                                throw e.getCause();
+                            }
+                        });
     }
 
     /** A stolen client sends a chain of nodes, and commits it when the peer has swept them. */

@@ -64,6 +64,15 @@ final class TestFrames {
 
     /** A piece of these chunks. */
     static Piece piece(long seed, List<byte[]> frames) {
+        return piece(CLIENT, seed, frames);
+    }
+
+    /** A piece of another client, of so many chunks of 20 kB. */
+    static Piece ofAnother(long seed, int chunks) {
+        return piece(new UUID(66, 6), seed, piece(seed, chunks, 20_000).chunks());
+    }
+
+    private static Piece piece(UUID client, long seed, List<byte[]> frames) {
         List<ChunkId> children = frames.stream().map(TestFrames::id).toList();
         byte[] plain = ("node " + seed).getBytes(java.nio.charset.StandardCharsets.UTF_8);
         Sealer.Sealed node;
@@ -74,7 +83,7 @@ final class TestFrames {
                 PieceHeader.seal(
                                 new CatalogRecord(
                                         new UUID(9, seed),
-                                        CLIENT,
+                                        client,
                                         "crit",
                                         "/srv/data",
                                         "files/full",

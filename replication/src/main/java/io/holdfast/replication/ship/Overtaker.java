@@ -1,0 +1,238 @@
+package io.holdfast.replication.ship;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.ClientView;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.gc.FrameSet;
+import io.holdfast.chunk.gc.Waiting;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets complete backups overtake a long backlog. One client can write more in an hour than the line carries in a week,
+ * and in the order of the log everybody's backups would wait behind that, also after the client was revoked.
+ *
+ * <p>A piece that is expected at two looks in a row is sent from its root down, as far as the peer lacks it. The log
+ * keeps half of the time. In the other half the oldest piece of each client takes part, and the one that has had the least
+ * time goes first: a small backup is through at once, however large the others are. What cannot be read here is left to
+ * the log's order, which names it.
+ *
+ * <p>Outlives the connections of its {@link Shipper}; only that thread comes here. Memory: a few bits for each frame
+ * that waits, or that was sent since the backlog began.
+ */
+final class Overtaker {
+    private static final int OFFERED_AT_ONCE = 1_024;
+    private static final int TURNS_A_LOOK = 10;
+
+    /** The way to the peer. */
+    interface Line {
+        /** Waits until all that was sent is durable there. */
+        void settle() throws IOException;
+
+        /** Which of these the peer lacks. */
+        BitSet missing(List<ChunkId> ids) throws IOException;
+
+        /** Sends a DATA or NODE frame. */
+        void put(byte[] frame) throws IOException;
+
+        /** Commits a piece, or answers what the peer lacks of it. */
+        List<ChunkId> commit(byte[] pieceFrame) throws IOException;
+    }
+
+    private final ChunkStore local;
+
+    /** Only to number frames, which pins none. */
+    private final ClientView.Frames frames;
+
+    private final Supplier<List<ChunkId>> expected;
+    private final long lookNanos;
+    private final long turnNanos;
+    private final FrameSet sent = new FrameSet();
+
+    /** Expected at the last look, oldest first. */
+    private Map<ChunkId, Piece> pieces = Map.of();
+
+    private long lookAt;
+    private long turnAt;
+
+    /** An expected piece, and how far it has come. */
+    private static final class Piece {
+        final ChunkId id;
+        final Waiting toOffer = new Waiting();
+
+        /** Null until it has waited from one look to the next. */
+        @Nullable UUID client;
+
+        long usedNanos;
+        boolean over;
+
+        Piece(ChunkId id) {
+            this.id = id;
+        }
+    }
+
+    /**
+     * @param expected the complete pieces that the peer is not known to have, oldest first
+     * @param look how often they are asked for
+     */
+    Overtaker(ChunkStore local, Supplier<List<ChunkId>> expected, Duration look) {
+        this.local = local;
+        this.frames = local.frames(UUID.randomUUID());
+        this.expected = expected;
+        this.lookNanos = look.toNanos();
+        this.turnNanos = lookNanos / TURNS_A_LOOK;
+        this.lookAt = System.nanoTime();
+        this.turnAt = lookAt;
+    }
+
+    /** Forgets all: the backlog is over, or the peer's store is another one. */
+    void forget() {
+        pieces = Map.of();
+        sent.clear();
+    }
+
+    /** Whether this has sent a frame, or committed a piece. */
+    boolean hasSent(ChunkId id) {
+        int number = sent.isEmpty() ? -1 : frames.find(id);
+        return number >= 0 && sent.contains(number);
+    }
+
+    /** Sends for a moment, if it is time for that; cheap if not. @return whether it was */
+    boolean takeTurn(Line line) throws IOException {
+        if (System.nanoTime() - turnAt < 0) {
+            return false;
+        }
+        if (System.nanoTime() - lookAt >= 0) {
+            look();
+        }
+        Optional<Piece> next = next();
+        if (next.isEmpty()) {
+            turnAt = lookAt;
+            return false;
+        }
+        line.settle();
+        long began = System.nanoTime();
+        long end = began + turnNanos;
+        try {
+            do {
+                step(next.get(), line, end);
+                next = next();
+            } while (next.isPresent() && System.nanoTime() - end < 0);
+        } finally {
+            long now = System.nanoTime();
+            turnAt = now + Math.max(turnNanos, now - began);
+        }
+        return true;
+    }
+
+    private void look() throws IOException {
+        Map<ChunkId, Piece> now = new LinkedHashMap<>();
+        for (ChunkId id : expected.get()) {
+            Piece piece = pieces.get(id);
+            if (piece == null) {
+                piece = new Piece(id);
+            } else if (piece.client == null && !piece.over) {
+                try {
+                    piece.client = PieceHeader.parse(local.read(id)).record().client();
+                } catch (StoreException e) {
+                    piece.over = true;
+                }
+            }
+            now.put(id, piece);
+        }
+        pieces = now;
+        lookAt = System.nanoTime() + lookNanos;
+    }
+
+    private Optional<Piece> next() {
+        Map<UUID, Piece> oldest = new HashMap<>();
+        for (Piece piece : pieces.values()) {
+            if (piece.client != null && !piece.over) {
+                oldest.putIfAbsent(piece.client, piece);
+            }
+        }
+        return oldest.values().stream().min(Comparator.comparingLong(piece -> piece.usedNanos));
+    }
+
+    private void step(Piece piece, Line line, long end) throws IOException {
+        long began = System.nanoTime();
+        // A piece that breaks the connection at once must not be the first in each new one.
+        long least = turnNanos;
+        try {
+            if (piece.toOffer.isEmpty()) {
+                commit(piece, line);
+            } else {
+                offer(piece, line, end);
+            }
+            least = 0;
+        } catch (StoreException e) {
+            piece.over = true;
+        } finally {
+            piece.usedNanos += Math.max(least, System.nanoTime() - began);
+        }
+    }
+
+    private void commit(Piece piece, Line line) throws IOException {
+        if (line.missing(List.of(piece.id)).isEmpty()) {
+            piece.over = true;
+            return;
+        }
+        List<ChunkId> lacking = line.commit(local.read(piece.id));
+        if (lacking.isEmpty()) {
+            piece.over = true;
+            sent.add(number(piece.id));
+        }
+        for (ChunkId id : lacking) {
+            piece.toOffer.add(number(id));
+        }
+    }
+
+    /** Below a node that the peer has, nothing is offered: the commit names what lacks there. */
+    private void offer(Piece piece, Line line, long end) throws IOException {
+        List<Integer> numbers = new ArrayList<>();
+        while (numbers.size() < OFFERED_AT_ONCE && !piece.toOffer.isEmpty()) {
+            numbers.add(piece.toOffer.next());
+        }
+        numbers.sort(null); // as they lie in the packs
+        List<ChunkId> ids = numbers.stream().map(frames::id).toList();
+        BitSet missing = line.missing(ids);
+        int first = missing.nextSetBit(0);
+        for (int i = first; i >= 0; i = missing.nextSetBit(i + 1)) {
+            int number = numbers.get(i);
+            if (i > first && System.nanoTime() - end >= 0) {
+                piece.toOffer.add(number);
+                continue;
+            }
+            line.put(local.read(ids.get(i)));
+            sent.add(number);
+            if (frames.kind(number) == FrameKind.NODE) {
+                for (ChunkId child : frames.children(ids.get(i))) {
+                    piece.toOffer.add(number(child));
+                }
+            }
+        }
+        line.settle();
+    }
+
+    private int number(ChunkId id) throws StoreException.Missing {
+        int number = frames.find(id);
+        if (number < 0) {
+            throw new StoreException.Missing("Chunk " + id + " is not whole here");
+        }
+        return number;
+    }
+}
