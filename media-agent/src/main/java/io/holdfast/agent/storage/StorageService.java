@@ -66,8 +66,6 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The gRPC service Storage over a chunk store. Thread-safe; handlers block, so serve it on virtual
@@ -107,8 +105,6 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private static final Set<Purpose> BACKUPS = Set.of(Purpose.BACKUP);
     private static final Set<Purpose> WRITING = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
 
-    private static final Logger log = LoggerFactory.getLogger(StorageService.class);
-    private static final int PROOF_ROUNDS = 64;
 
     /** Free fields that an agent adds to those that were ordered. */
     private static final Set<String> ADDED = Set.of("job", "files", "root");
@@ -133,6 +129,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private final Slots readStreams;
     private final Slots calls;
     private final Map<PeerIdentity, Lock> turns = new ConcurrentHashMap<>();
+    private final Proofs proofs = new Proofs();
     private final BufferPool buffers;
     private final ScheduledExecutorService sweeper;
 
@@ -555,7 +552,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
             if (backup) {
                 requireOrdered(piece, use.session());
             }
-            List<ChunkId> missing = inTurn(use.session(), store -> prove(store, frame));
+            List<ChunkId> missing = inTurn(use.session(), store -> proofs.commit(store, frame));
             return CommitPieceReply.newBuilder().setMissing(Wire.bytes(missing)).build();
         }
     }
@@ -661,25 +658,5 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                     "The frame to commit was refused: " + e.getMessage(), "Send a PIECE frame");
         }
         throw Errors.refused("The frame to commit is no PIECE", "Send other frames by Put");
-    }
-
-    /**
-     * Commits. A manifest node found damaged here counts as missing from then on, so asking again
-     * names it among what the sender has to give.
-     */
-    private static List<ChunkId> prove(SessionStore store, byte[] frame) throws IOException {
-        String before = "";
-        for (int round = 1; ; round++) {
-            try {
-                return store.commit(frame);
-            } catch (StoreException.Corrupt e) {
-                String now = String.valueOf(e.getMessage());
-                if (round == PROOF_ROUNDS || now.equals(before)) {
-                    throw e; // it is the piece that is wrong, and asking again changes nothing
-                }
-                log.warn("While a piece was proved: {}", now);
-                before = now;
-            }
-        }
     }
 }

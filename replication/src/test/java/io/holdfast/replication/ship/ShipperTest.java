@@ -39,6 +39,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -558,12 +559,11 @@ class ShipperTest {
         ChunkId header = commit(local, TestFrames.piece(2, 3, 1_000));
         AtomicBoolean slow = new AtomicBoolean(true);
         answersInItsPlace(
-                watched(
-                        (call, arguments) -> {
-                            if (call.equals("append") && slow.get()) {
-                                Thread.sleep(10);
-                            }
-                        }));
+                watched(call -> {
+                    if (call.equals("append") && slow.get()) {
+                        Thread.sleep(10);
+                    }
+                }));
         Shipper shipper = shipper(local);
         shipper.expect(() -> List.of(flood, header));
         shipper.start();
@@ -575,12 +575,38 @@ class ShipperTest {
         assertThat(DeltaPlan.of(local.inventory(), peer.inventory()).bytes()).isZero();
         assertThat(shipper.status().piecesCommitted()).isEqualTo(2);
         await("the end of the catch-up", () -> shipper.status().catchUp().done());
-        assertThat(shipper.status().catchUp().bytesMissing())
-                .isEqualTo(local.usage().frameBytes());
+        assertThat(shipper.status().catchUp().bytesMissing()).isEqualTo(local.usage().frameBytes());
+    }
+
+    /** Each new proof would slow down those before it, and the other site would do nothing else. */
+    @Test
+    void aProofThatOutlastsItsCallIsNotBegunAgain() throws Exception {
+        ChunkId header = commit(local, TestFrames.piece(1, 3, 1_000));
+        AtomicInteger proofs = new AtomicInteger();
+        CountDownLatch proved = new CountDownLatch(1);
+        open.add(proved::countDown);
+        answersInItsPlace(
+                watched(call -> {
+                    if (call.equals("commitPiece")) {
+                        proofs.incrementAndGet();
+                        proved.await();
+                    }
+                }));
+        Shipper first = shipper(local).start();
+        await("the proof", () -> proofs.get() == 1);
+        first.close();
+
+        Shipper second = shipper(local).start();
+        await(
+                "the second request",
+                () -> proofs.get() > 1 || second.status().lastError().contains("still proving"));
+        assertThat(proofs).hasValue(1);
+        proved.countDown();
+        await("the piece", () -> peer.holds(header) && committed(second) == 1);
     }
 
     private interface Watcher {
-        void before(String call, Object[] arguments) throws Exception;
+        void before(String call) throws Exception;
     }
 
     /** The peer's store, with somebody who hears of each call first. */
@@ -590,7 +616,7 @@ class ShipperTest {
                         ChunkStore.class.getClassLoader(),
                         new Class<?>[] {ChunkStore.class},
                         (_, method, arguments) -> {
-                            watcher.before(method.getName(), arguments);
+                            watcher.before(method.getName());
                             try {
                                 return method.invoke(peer, arguments);
                             } catch (InvocationTargetException e) {
