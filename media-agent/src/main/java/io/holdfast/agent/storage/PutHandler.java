@@ -333,7 +333,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
         lock.lock();
         try {
             if (!ended) {
-                replies.onError(Errors.fromHandler(thrown));
+                replies.onError(Discreet.status(peer, thrown));
             }
             end();
         } finally {

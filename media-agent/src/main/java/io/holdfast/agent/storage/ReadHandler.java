@@ -8,7 +8,6 @@ import io.holdfast.agent.proto.v1.ReadReply;
 import io.holdfast.agent.proto.v1.ReadRequest;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.ContextCheck;
-import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import java.io.IOException;
@@ -155,7 +154,7 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
     private void fail(Throwable thrown) {
         if (!ended) {
             end();
-            replies.onError(Errors.fromHandler(thrown));
+            replies.onError(Discreet.status(peer, thrown));
         }
     }
 

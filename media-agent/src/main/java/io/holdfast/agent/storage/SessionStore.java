@@ -66,7 +66,7 @@ interface SessionStore {
     static SessionStore reading(
             ChunkStore store, UUID session, List<ChunkId> pieces, boolean content) {
         return new OfClient(
-                new ClientView(store.mendedFrames(session), pieces),
+                new ClientView(new Discreet(store.mendedFrames(session)), pieces),
                 new UUID(0, 0),
                 List.of(),
                 content);
@@ -81,7 +81,10 @@ interface SessionStore {
      */
     static SessionStore writing(ChunkStore store, UUID session, UUID client, List<ChunkId> pieces) {
         return new OfClient(
-                new ClientView(store.mendedFrames(session), List.of()), client, pieces, false);
+                new ClientView(new Discreet(store.mendedFrames(session)), List.of()),
+                client,
+                pieces,
+                false);
     }
 
     /** A client's view. Its pieces are looked at when the first question comes. */

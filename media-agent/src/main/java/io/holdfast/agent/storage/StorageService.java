@@ -105,7 +105,6 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private static final Set<Purpose> BACKUPS = Set.of(Purpose.BACKUP);
     private static final Set<Purpose> WRITING = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
 
-
     /** Free fields that an agent adds to those that were ordered. */
     private static final Set<String> ADDED = Set.of("job", "files", "root");
 
@@ -310,7 +309,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         try {
             reply = call.answer();
         } catch (IOException | RuntimeException e) {
-            replies.onError(Errors.fromHandler(e));
+            replies.onError(Discreet.status(PeerIdentity.current(), e));
             return;
         }
         replies.onNext(reply);

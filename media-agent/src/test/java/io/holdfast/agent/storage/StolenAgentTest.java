@@ -33,9 +33,11 @@ import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Sealer;
+import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -461,6 +463,44 @@ class StolenAgentTest extends StorageContract {
         putAll(evil(), session, guesses);
         for (byte[] guess : guesses) {
             refused(() -> evil().read(session, TestFrames.id(guess)), ErrorDetail.Code.NOT_FOUND);
+        }
+    }
+
+    /** An older pack would tell that somebody had the chunk before; a bucket's name is the next thing to attack. */
+    @Test
+    void itIsNotToldWhereAFailureHasHappened() throws Exception {
+        StorageSession session = openAsAnother();
+        StorageClient evil = evil();
+        byte[] node = TestFrames.piece(1, 1, 100).node();
+        putAll(evil, session, List.of(node));
+        ChunkId id = TestFrames.id(node);
+        ((MemoryChunkStore) store.inner).damage(id, 300);
+        assertThat(refused(() -> evil.read(session, id), ErrorDetail.Code.CORRUPT))
+                .hasMessageContaining(id.toString())
+                .hasMessageNotContaining("pack");
+        StorageClient other = other();
+        StorageSession whole = other.replicate(new UUID(8, 9));
+        assertThatThrownBy(() -> other.read(whole, id)).hasMessageContaining("pack 1");
+
+        String place = "s3://backups/l1";
+        IOException cause = new IOException(place);
+        for (IOException failure :
+                List.of(
+                        new StoreException.Failed(place, cause),
+                        new StoreException.Full(place, cause),
+                        cause)) {
+            store.onSync =
+                    () -> {
+                        throw failure;
+                    };
+            byte[] header = TestFrames.piece(1, 1, 100).header();
+            StorageSession own = open(backupTicket(1, "evil"));
+            assertThatThrownBy(() -> evil.commitPiece(own, header))
+                    .hasMessageContaining("log of the storage")
+                    .hasMessageNotContaining(place);
+            assertThatThrownBy(() -> putAll(evil, own, List.of(TestFrames.data(1, 9))))
+                    .hasMessageContaining("log of the storage")
+                    .hasMessageNotContaining(place);
         }
     }
 

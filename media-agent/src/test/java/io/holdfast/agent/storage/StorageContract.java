@@ -495,7 +495,7 @@ abstract class StorageContract {
             long sequence = put.put(TestFrames.data(1, 100));
             assertThatThrownBy(() -> put.awaitDurable(sequence))
                     .isInstanceOf(RemoteException.Unknown.class)
-                    .hasMessageContaining("pack 3");
+                    .hasMessageContaining("could not read or write");
             assertThat(put.durableSequence()).isZero();
         }
     }
