@@ -1,9 +1,11 @@
 package io.holdfast.node.service;
 
 import com.google.common.primitives.Bytes;
+import io.holdfast.agent.files.ListJob;
 import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.proto.v1.ListEntry;
 import io.holdfast.node.api.EntryView;
+import io.holdfast.node.jobs.AgentWords;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -34,7 +36,12 @@ final class Listed {
         List<EntryView> entries = new ArrayList<>();
         long chars = 0;
         while (found.hasNext()) {
-            EntryView next = entry(found.next());
+            ListEntry said = found.next();
+            if (said.getType().equals(ListJob.CLOSED)) {
+                entries.add(EntryView.closed(AgentWords.count(said.getSize())));
+                break;
+            }
+            EntryView next = entry(said);
             chars += next.path().length() + Objects.toString(next.linkTarget(), "").length();
             if (entries.size() == MAX_ENTRIES || chars > MAX_CHARS) {
                 entries.add(EntryView.more(entries.size()));

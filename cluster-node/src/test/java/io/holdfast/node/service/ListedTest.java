@@ -60,6 +60,15 @@ class ListedTest {
     }
 
     @Test
+    void foldersThatWereNotLookedIntoAreToldOfInOurWords() {
+        ListEntry closed = entry(99).toBuilder().setType("closed").setSize(2).build();
+        List<EntryView> listed = Listed.of(List.of(entry(3), closed, entry(3)).iterator());
+        assertThat(listed).hasSize(2);
+        assertThat(listed.getLast().tellsOfMore()).isTrue();
+        assertThat(listed.getLast().path()).startsWith("2 folders are listed without");
+    }
+
+    @Test
     void whatFitsIsListedWhole() {
         List<EntryView> all =
                 Listed.of(Collections.nCopies(Listed.MAX_ENTRIES, entry(3)).iterator());

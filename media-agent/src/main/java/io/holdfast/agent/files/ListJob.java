@@ -22,9 +22,13 @@ import java.util.function.Consumer;
 
 /**
  * Lists what a data piece holds, in order of names, a folder before what is in it. Folders that are
- * too deep to be restored, or whose names are too long, are listed without what is in them.
+ * too deep to be restored, or whose names are too long, are listed without what is in them; a last entry
+ * of the type {@value #CLOSED} then says, as its size, how many there were.
  */
 public final class ListJob {
+    /** The type of the entry that tells of folders which were not looked into. */
+    public static final String CLOSED = "closed";
+
     /** Of folders that are open at once, one in the other. */
     private static final long MAX_HELD_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
@@ -81,6 +85,7 @@ public final class ListJob {
                 entries.accept(entry(name, at));
                 return;
             }
+            long closed = 0;
             Deque<Level> levels = new ArrayDeque<>();
             levels.push(new Level(name, piece.iterator(at), 0));
             while (!levels.isEmpty()) {
@@ -92,10 +97,12 @@ public final class ListJob {
                 ManifestEntry next = level.entries().next();
                 TreePath nextPath = level.path().child(next.name());
                 entries.accept(entry(nextPath, next));
-                if (recursive
-                        && next.type() == ManifestEntry.Type.DIRECTORY
-                        && nextPath.depth() <= RestoreJob.MAX_DEPTH
-                        && PathBytes.isSafeName(next.name())) {
+                if (!recursive || next.type() != ManifestEntry.Type.DIRECTORY) {
+                    continue;
+                }
+                if (nextPath.depth() > RestoreJob.MAX_DEPTH || !PathBytes.isSafeName(next.name())) {
+                    closed++;
+                } else {
                     if (level.held() > MAX_HELD_BYTES) {
                         throw new JobFailed(
                                 "The listing ends "
@@ -105,6 +112,9 @@ public final class ListJob {
                     }
                     levels.push(new Level(nextPath, piece.iterator(next), level.held()));
                 }
+            }
+            if (closed > 0) {
+                entries.accept(ListEntry.newBuilder().setType(CLOSED).setSize(closed).build());
             }
         } catch (UncheckedIOException e) {
             throw Objects.requireNonNull(e.getCause());

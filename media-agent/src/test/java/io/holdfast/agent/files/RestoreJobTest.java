@@ -185,10 +185,13 @@ class RestoreJobTest {
             // The JDK removes no path that is longer than Linux takes at once.
             new ProcessBuilder("rm", "-rf", target.toString()).start().waitFor();
         }
-        int[] listed = {0};
-        new ListJob(found -> found.open(jobs.keys), jobs.storage, entry -> listed[0]++)
+        List<String> listed = new ArrayList<>();
+        new ListJob(
+                        found -> found.open(jobs.keys),
+                        jobs.storage,
+                        entry -> listed.add(entry.getType() + " " + entry.getSize()))
                 .run(piece, "", true);
-        assertThat(listed[0]).isEqualTo(RestoreJob.MAX_DEPTH + 2);
+        assertThat(listed).hasSize(RestoreJob.MAX_DEPTH + 3).endsWith("file 0", "closed 1");
     }
 
     /** They compress to nothing, and would fill the memory of the agent that restores them. */

@@ -34,6 +34,15 @@ public record EntryView(
         return new EntryView(text, "more", 0, 0, 0, 0, 0, null);
     }
 
+    /** What stands at the end of a list that has not looked into some folders. */
+    public static EntryView closed(long folders) {
+        String text =
+                (folders == 1 ? "1 folder is" : folders + " folders are")
+                        + " listed without what is below: too deep, or with too long a name, to be"
+                        + " restored. To look into one, name it: holdfast ls PIECE PATH";
+        return new EntryView(text, "more", 0, 0, 0, 0, 0, null);
+    }
+
     /** Whether it says that entries are left out. */
     public boolean tellsOfMore() {
         return type.equals("more");
