@@ -4,6 +4,7 @@ import io.holdfast.standard.FormatException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -162,6 +163,16 @@ public record ManifestEntry(
     /** How many bytes of the file its chunks hold: the size without the holes. */
     public long dataBytes() {
         return dataBytes(size, holes);
+    }
+
+    /** About how many bytes of memory it takes: a thousand as a rule, but attributes can make it millions. */
+    public long memory() {
+        long bytes = 1024L + linkTarget.length + 32L * holes.size();
+        bytes += 2L * (attributes.user().length() + attributes.group().length());
+        for (Map.Entry<String, byte[]> xattr : attributes.xattrs().entrySet()) {
+            bytes += 128L + xattr.getKey().length() + xattr.getValue().length;
+        }
+        return bytes;
     }
 
     private static long dataBytes(long size, List<Hole> holes) {

@@ -30,7 +30,7 @@ public final class ListJob {
     public static final String CLOSED = "closed";
 
     /** Of folders that are open at once, one in the other. */
-    private static final long MAX_HELD_BYTES = Runtime.getRuntime().maxMemory() / 4;
+    static final long MAX_HELD_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
     private final PieceKey key;
     private final JobStorage storage;

@@ -10,7 +10,6 @@ import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 
 /**
@@ -128,12 +127,7 @@ public final class RestoreJob {
 
     /** What an entry takes in memory, at least one. */
     static int kilobytes(ManifestEntry entry) {
-        long bytes = 1024L + entry.linkTarget().length + 32L * entry.holes().size();
-        bytes += 2L * (entry.attributes().user().length() + entry.attributes().group().length());
-        for (Map.Entry<String, byte[]> xattr : entry.attributes().xattrs().entrySet()) {
-            bytes += 128L + xattr.getKey().length() + xattr.getValue().length;
-        }
-        return (int) (bytes >> 10);
+        return (int) (entry.memory() >> 10);
     }
 
     /**

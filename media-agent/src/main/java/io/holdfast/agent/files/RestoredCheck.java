@@ -7,6 +7,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Chunker;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.ManifestReader;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Sealer;
 import java.io.IOException;
@@ -16,7 +17,6 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
@@ -72,7 +72,7 @@ public final class RestoredCheck {
             Tree tree = new Tree(piece, folders, path, chunker, sealer);
             ManifestEntry top = piece.root();
             if (top.type() == ManifestEntry.Type.DIRECTORY) {
-                tree.folder(top, HERE);
+                tree.folder(top, HERE, 0);
             } else {
                 String source = piece.header().record().dataPiece();
                 tree.compare(top, HERE, TargetFolders.last(TargetFolders.utf8(source)));
@@ -116,30 +116,38 @@ public final class RestoredCheck {
             problems.accept(PathBytes.text(whole) + " " + what);
         }
 
-        void folder(ManifestEntry entry, byte[] path) throws IOException {
+        /** @param heldAbove bytes of memory that the folders above it take */
+        void folder(ManifestEntry entry, byte[] path, long heldAbove) throws IOException {
             monitor.checkCancelled();
-            List<byte[]> found;
+            if (heldAbove > ListJob.MAX_HELD_BYTES) {
+                problem(path, "is not compared: the folders above it take too much memory");
+                return;
+            }
+            int found;
             try {
-                found = Posix.list(folders.open(path), path);
+                found = Posix.list(folders.open(path), path).size();
             } catch (Posix.Failure e) {
                 problem(path, "is not a folder");
                 return;
             }
             long expected = 0;
-            for (ManifestEntry child : piece.entries(entry)) {
+            ManifestReader.EntryIterator children = piece.iterator(entry);
+            while (children.hasNext()) {
+                ManifestEntry child = children.next();
                 if (isSpecial(child) && !exists(path, child.name())) {
                     // Devices need root; the restore has told so.
                     continue;
                 }
                 if (child.type() == ManifestEntry.Type.DIRECTORY) {
-                    folder(child, PathBytes.join(path, child.name()));
+                    long held = heldAbove + path.length + children.memory() + child.memory();
+                    folder(child, PathBytes.join(path, child.name()), held);
                 } else {
                     compare(child, path, child.name());
                 }
                 expected++;
             }
-            if (found.size() != expected) {
-                problem(path, "holds " + found.size() + " entries, the piece " + expected);
+            if (found != expected) {
+                problem(path, "holds " + found + " entries, the piece " + expected);
             }
         }
 

@@ -114,7 +114,8 @@ final class IndexMerge {
         BitSet slots = new BitSet();
         slots.set(slot);
         byte[] source = piece.header().record().dataPiece().replaceAll("/+$", "").getBytes(UTF_8);
-        hold(new Cursor(source, piece.root(), piece, slots, null, 0));
+        ManifestEntry root = piece.root();
+        hold(new Cursor(source, root, piece, slots, null, root.memory()));
     }
 
     private void rows(IndexFile.Reader old, IndexFile.Writer out, Check check) throws IOException {
@@ -229,7 +230,7 @@ final class IndexMerge {
                             piece,
                             slots,
                             folder,
-                            folder.rest.memory() + 2L * path.length));
+                            folder.rest.memory() + entry.memory() + 2L * path.length));
         }
     }
 

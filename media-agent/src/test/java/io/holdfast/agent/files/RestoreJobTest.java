@@ -239,7 +239,7 @@ class RestoreJobTest {
 
     /** The index of a folder is small; what it holds shows when a slice is read. */
     @Test
-    void slicedFoldersInEachOtherAreListedWithinTheMemory() throws Exception {
+    void slicedFoldersInEachOtherAreListedAndComparedWithinTheMemory() throws Exception {
         long fitting = Runtime.getRuntime().maxMemory() / 4 >> 20;
         ManifestEntry last = ManifestEntry.file(new byte[] {'z'}, mode(0644), 0, 0, List.of());
         ChunkId piece;
@@ -259,6 +259,12 @@ class RestoreJobTest {
         ListJob list = new ListJob(found -> found.open(jobs.keys), jobs.storage, _ -> listed[0]++);
         assertThatThrownBy(() -> list.run(piece, "", true)).hasMessageContaining("no memory");
         assertThat((long) listed[0]).isBetween(fitting / 2, fitting + 2);
+
+        Files.createDirectories(target.resolve("a/".repeat((int) fitting + 20)));
+        List<String> problems = new ArrayList<>();
+        new RestoredCheck(jobs.keys, jobs.storage, new JobMonitor((_, _, _) -> {}), problems::add)
+                .run(piece, target);
+        assertThat(problems).anyMatch(problem -> problem.endsWith("take too much memory"));
     }
 
     /** What chattr sets comes last, and a piece of 200 kB ended an agent that kept the whole entries until then. */

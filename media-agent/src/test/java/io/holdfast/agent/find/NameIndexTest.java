@@ -55,6 +55,7 @@ class NameIndexTest {
     private final UUID session = UUID.randomUUID();
     private final AtomicInteger reads = new AtomicInteger();
     private Instant now = Instant.EPOCH;
+    private String owner = "";
     private Path file;
     private NameIndex index;
 
@@ -219,6 +220,25 @@ class NameIndexTest {
         assertThat(found.summary().getTooDeep()).isTrue();
     }
 
+    /** The roots of a whole batch are held at once, and a thief makes each as large as he can. */
+    @Test
+    void hugeRootsAreIndexedFewAtATime() throws Exception {
+        ChunkId first = piece("", Map.of("/x", 1));
+        find(order("", List.of(first)));
+        List<ChunkId> pieces = new ArrayList<>(List.of(first));
+        owner = "u".repeat(1_900_000);
+        for (int i = 0; i < 16; i++) {
+            pieces.add(piece("/x", Map.of("/x", i)));
+        }
+        reads.set(0);
+
+        IndexSearch.Result found = find(order("x", pieces));
+
+        assertThat(found.summary().getProblem()).isEmpty();
+        assertThat(found.paths().getFirst().getVersionsCount()).isGreaterThan(1);
+        assertThat(reads).as("more than a header and a root of each").hasValueGreaterThan(32);
+    }
+
     private String opened(ClientKeys with) throws IOException {
         try (InputStream sealed = Files.newInputStream(file)) {
             return new String(SealedStream.open(sealed, with).readAllBytes(), UTF_8);
@@ -287,13 +307,13 @@ class NameIndexTest {
         }
     }
 
-    private static ManifestEntry entry(
+    private ManifestEntry entry(
             ManifestWriter manifest, String name, String path, Map<String, Integer> files)
             throws IOException {
         int number = files.getOrDefault(path, 0);
         FileAttributes attributes =
                 new FileAttributes(
-                        0644, 0, 0, "", "", new Timestamp(number, 0), 0, new TreeMap<>());
+                        0644, 0, 0, owner, "", new Timestamp(number, 0), 0, new TreeMap<>());
         if (files.containsKey(path)) {
             return ManifestEntry.file(name.getBytes(UTF_8), attributes, number, 0, List.of());
         }
