@@ -64,9 +64,13 @@ class ShipperTest {
                     .createIssuing("local", Duration.ofDays(9));
 
     private static ShipOptions options(Duration sessionAge) {
+        return options(sessionAge, 1 << 20);
+    }
+
+    private static ShipOptions options(Duration sessionAge, long inFlightBytes) {
         return new ShipOptions(
                 16,
-                1 << 20,
+                inFlightBytes,
                 Duration.ofMillis(10),
                 Duration.ofMillis(100),
                 Duration.ofSeconds(20),
@@ -552,16 +556,17 @@ class ShipperTest {
         return new GcEvent.Order(ONE, micros, micros, 0);
     }
 
-    /** In the order of the log the small piece comes after 15 s, and last. */
+    /** In the order of the log the small piece comes after 20 s, and last. */
     @Test
     void aBackupOvertakesWhatAnotherClientHasWritten() throws Exception {
-        ChunkId flood = commit(local, TestFrames.ofAnother(1, 1_500));
-        ChunkId header = commit(local, TestFrames.piece(2, 3, 1_000));
+        options = options(Duration.ofMinutes(5), 5_000);
+        ChunkId flood = commit(local, TestFrames.ofAnother(1, 200));
+        ChunkId header = commit(local, TestFrames.piece(2, 1, 1_000));
         AtomicBoolean slow = new AtomicBoolean(true);
         answersInItsPlace(
                 watched(call -> {
                     if (call.equals("append") && slow.get()) {
-                        Thread.sleep(10);
+                        Thread.sleep(100);
                     }
                 }));
         Shipper shipper = shipper(local);

@@ -67,9 +67,9 @@ final class TestFrames {
         return piece(CLIENT, seed, frames);
     }
 
-    /** A piece of another client, of so many chunks of 20 kB. */
+    /** A piece of another client, of so many chunks of 1 kB. */
     static Piece ofAnother(long seed, int chunks) {
-        return piece(new UUID(66, 6), seed, piece(seed, chunks, 20_000).chunks());
+        return piece(new UUID(66, 6), seed, piece(seed, chunks, 1_000).chunks());
     }
 
     private static Piece piece(UUID client, long seed, List<byte[]> frames) {
