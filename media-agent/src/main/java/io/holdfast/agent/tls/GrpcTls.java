@@ -67,7 +67,7 @@ public final class GrpcTls {
 
     /**
      * Window of a stream, in bytes. Only to and from a storage does gRPC's estimator grow it: it answers every message with a
-     * ping, which doubles what a quiet connection costs.
+     * ping, which wakes both ends once more.
      */
     private static final int WINDOW_BYTES = 4 << 20;
 
