@@ -125,26 +125,18 @@ final class Orders {
                 if (e instanceof RemoteException.Unavailable said && said.fromServer()) {
                     throw e;
                 }
-                if (e instanceof RemoteException.Unknown said && said.fromServer()) {
-                    log.warn("storage {} has failed a job: {}", storage, e.getMessage());
-                    throw new IOException(
-                            "Storage "
-                                    + storage
-                                    + " runs, but could not read or write: its disk or its bucket"
-                                    + " fails. Its node's log says why, and within a minute the"
-                                    + " cluster's status. Mend that, then run the job again",
-                            e);
-                }
-                log.warn("storage {} was lost to a job: {}", storage, e.getMessage());
-                throw new IOException(
-                        "Storage "
-                                + storage
-                                + " does not answer. What it has acknowledged is kept. Start it, or"
-                                + " mend the way to it, then run the job again; only what it lacks"
-                                + " is sent",
-                        e);
+                log.warn("storage {} has failed a job: {}", storage, e.getMessage());
+                throw new IOException("Storage " + storage + " " + failure(e), e);
             }
         };
+    }
+
+    private static String failure(RemoteException e) {
+        if (e instanceof RemoteException.Unknown unknown && unknown.said().isPresent()) {
+            return "runs, but has failed the job. " + unknown.said().get() + ". Mend that, then run the job again";
+        }
+        return "does not answer. What it has acknowledged is kept. Start it, or mend the way to it,"
+                + " then run the job again; only what it lacks is sent";
     }
 
     private static CatalogRecord record(UUID piece, PieceFields fields) {

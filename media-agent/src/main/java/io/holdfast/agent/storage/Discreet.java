@@ -8,6 +8,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,10 +49,13 @@ final class Discreet extends ClientView.LentOn {
                     new StoreException.Full(
                             "The storage has no space left, or can open no file" + SEE));
         }
-        return whole.getStatus().getCode() == Status.Code.UNKNOWN
-                ? Status.UNKNOWN
-                        .withDescription("The storage could not read or write it" + SEE)
-                        .asRuntimeException()
-                : whole;
+        if (whole.getStatus().getCode() != Status.Code.UNKNOWN) {
+            return whole;
+        }
+        String what =
+                thrown instanceof IOException || thrown instanceof UncheckedIOException
+                        ? "The storage could not read or write: its disk or its bucket fails"
+                        : "The storage has met an error of its program";
+        return Status.UNKNOWN.withDescription(what + SEE).asRuntimeException();
     }
 }

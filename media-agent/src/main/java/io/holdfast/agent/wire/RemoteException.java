@@ -74,21 +74,21 @@ public abstract sealed class RemoteException extends IOException {
 
     /** May have been done: read back, or retry with the same operation id. */
     public static final class Unknown extends RemoteException {
-        private final boolean fromServer;
+        private final @Nullable String said;
 
         /** Tells what was asked, and how the answer got lost. */
         public Unknown(String message, @Nullable Throwable cause) {
-            this(message, cause, false);
+            this(message, cause, null);
         }
 
-        Unknown(String message, @Nullable Throwable cause, boolean fromServer) {
+        Unknown(String message, @Nullable Throwable cause, @Nullable String said) {
             super(message, cause);
-            this.fromServer = fromServer;
+            this.said = said;
         }
 
-        /** Whether the server has answered that it failed; else its answer got lost. */
-        public boolean fromServer() {
-            return fromServer;
+        /** The words in which the server has answered that it failed; empty when its answer got lost. */
+        public Optional<String> said() {
+            return Optional.ofNullable(said);
         }
     }
 }

@@ -505,6 +505,20 @@ class StolenAgentTest extends StorageContract {
     }
 
     @Test
+    void aBugIsNotCalledAFailedDisk() throws Exception {
+        store.onAppend =
+                () -> {
+                    throw new IllegalStateException("s3://backups/l1");
+                };
+        StorageSession session = open(backupTicket(1, "evil"));
+        assertThatThrownBy(() -> putAll(evil(), session, List.of(TestFrames.data(1, 9))))
+                .isInstanceOf(RemoteException.Unknown.class)
+                .hasMessageContaining("an error of its program")
+                .hasMessageNotContaining("read or write")
+                .hasMessageNotContaining("s3:");
+    }
+
+    @Test
     void aTicketToFindNamesReadsNoContent() throws Exception {
         TestFrames.Piece piece = TestFrames.piece(1, 2, 100);
         var _ = besideAVictim(piece);
