@@ -1,8 +1,8 @@
 package io.holdfast.chunk;
 
 /**
- * A place in a store's append order: every frame has one, and a frame's children always have smaller
- * ones. A position means nothing without the store incarnation it belongs to.
+ * A place in a store's append order: every frame has one. A NODE may stand before its children. A
+ * position means nothing without the store incarnation it belongs to.
  *
  * @param pack sequence number of the pack, from 1; 0 only in {@link #START}
  * @param offset byte offset in the pack of the first byte not covered

@@ -52,9 +52,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Opening</b> reads the indexes that no run has, and scans packs that have none: the last one, and those of a
  * crash. What was appended after the last sync and is whole is kept and fsynced; a torn tail is cut
- * off; damage before whole frames is kept, named ({@link #findings}) and counts as missing. So children
- * stand before their parents in the log, except where damage or a power loss took a child whose parent
- * no piece refers to, or that was repaired later.
+ * off; damage before whole frames is kept, named ({@link #findings}) and counts as missing. Frames stand
+ * in the order in which they came, so a NODE may stand before its children, or without them.
  *
  * <p><b>Damage</b> found by {@link #read} makes a frame count as missing, so that sending it again,
  * from an agent or the other site, repairs the store: the log then holds the id twice, and the later

@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  * the storage which of a whole batch it lacks (so that a thousand small files cost one round trip), and
  * sends only those. One per worker, not thread-safe; the sinks of a job share a {@link Shared}.
  *
- * <p>In a store's log a frame's children always stand before it. Chunks of files go through their
+ * <p>A frame's children are sent before it. Chunks of files go through their
  * worker's batch; manifest nodes go through one queue of the job, in the order in which they were
  * finished, and a batch of them is sent only when every worker has flushed what it had gathered at
  * the time the batch was closed. Nobody waits for that: whoever flushes looks whether one is ready.

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A thread of its own follows the durable end of the local log. It offers ids in batches, sends
  * what the peer lacks, and at each PIECE frame waits until all before it is durable there and commits
- * the piece: children always stand earlier in the log, and the peer proves the manifest itself. What
+ * the piece: the peer proves the manifest itself, and is given what it then names as lacking. What
  * the peer says it lacks is the truth; the cursor only spares offers. A peer store of another
  * incarnation is begun from the start. Whoever has stolen the peer's certificate can say for a while, in its place, that
  * nothing is missing, or that a higher epoch is obeyed: so pieces that are {@linkplain #expect expected} there are asked for
