@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +60,7 @@ final class Overtaker {
     private final ClientView.Frames frames;
 
     private final Supplier<List<ChunkId>> expected;
+    private final LongSupplier nanos;
     private final long lookNanos;
     private final long turnNanos;
     private final FrameSet sent = new FrameSet();
@@ -88,14 +90,16 @@ final class Overtaker {
     /**
      * @param expected the complete pieces that the peer is not known to have, oldest first
      * @param look how often they are asked for
+     * @param nanos the clock that turns are taken by
      */
-    Overtaker(ChunkStore local, Supplier<List<ChunkId>> expected, Duration look) {
+    Overtaker(ChunkStore local, Supplier<List<ChunkId>> expected, Duration look, LongSupplier nanos) {
+        this.nanos = nanos;
         this.local = local;
         this.frames = local.frames(UUID.randomUUID());
         this.expected = expected;
         this.lookNanos = look.toNanos();
         this.turnNanos = lookNanos / TURNS_A_LOOK;
-        this.lookAt = System.nanoTime();
+        this.lookAt = nanos.getAsLong();
         this.turnAt = lookAt;
     }
 
@@ -113,10 +117,10 @@ final class Overtaker {
 
     /** Sends for a moment, if it is time for that; cheap if not. @return whether it was */
     boolean takeTurn(Line line) throws IOException {
-        if (System.nanoTime() - turnAt < 0) {
+        if (nanos.getAsLong() - turnAt < 0) {
             return false;
         }
-        if (System.nanoTime() - lookAt >= 0) {
+        if (nanos.getAsLong() - lookAt >= 0) {
             look();
         }
         Optional<Piece> next = next();
@@ -125,15 +129,15 @@ final class Overtaker {
             return false;
         }
         line.settle();
-        long began = System.nanoTime();
+        long began = nanos.getAsLong();
         long end = began + turnNanos;
         try {
             do {
                 step(next.get(), line, end);
                 next = next();
-            } while (next.isPresent() && System.nanoTime() - end < 0);
+            } while (next.isPresent() && nanos.getAsLong() - end < 0);
         } finally {
-            long now = System.nanoTime();
+            long now = nanos.getAsLong();
             turnAt = now + Math.max(turnNanos, now - began);
         }
         return true;
@@ -155,7 +159,7 @@ final class Overtaker {
             now.put(id, piece);
         }
         pieces = now;
-        lookAt = System.nanoTime() + lookNanos;
+        lookAt = nanos.getAsLong() + lookNanos;
     }
 
     private Optional<Piece> next() {
@@ -169,7 +173,7 @@ final class Overtaker {
     }
 
     private void step(Piece piece, Line line, long end) throws IOException {
-        long began = System.nanoTime();
+        long began = nanos.getAsLong();
         // A piece that breaks the connection at once must not be the first in each new one.
         long least = turnNanos;
         try {
@@ -182,7 +186,7 @@ final class Overtaker {
         } catch (StoreException e) {
             piece.over = true;
         } finally {
-            piece.usedNanos += Math.max(least, System.nanoTime() - began);
+            piece.usedNanos += Math.max(least, nanos.getAsLong() - began);
         }
     }
 
@@ -213,7 +217,7 @@ final class Overtaker {
         int first = missing.nextSetBit(0);
         for (int i = first; i >= 0; i = missing.nextSetBit(i + 1)) {
             int number = numbers.get(i);
-            if (i > first && System.nanoTime() - end >= 0) {
+            if (i > first && nanos.getAsLong() - end >= 0) {
                 piece.toOffer.add(number);
                 continue;
             }

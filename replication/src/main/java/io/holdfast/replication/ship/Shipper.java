@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -70,6 +71,10 @@ public final class Shipper implements AutoCloseable {
     private final ShipBook book = new ShipBook();
     private final CatchUpMeter meter = new CatchUpMeter();
     private volatile Supplier<List<ChunkId>> expected = List::of;
+
+    /** The clock by which the log takes turns with other work. A test sets one that counts steps. */
+    volatile LongSupplier turns = System::nanoTime;
+
     private final Overtaker overtaker;
     private final Context.CancellableContext calls = Context.ROOT.withCancellation();
     private final Thread thread;
@@ -122,7 +127,7 @@ public final class Shipper implements AutoCloseable {
         this.cursorFolder = cursorFolder;
         this.options = options;
         this.clock = clock;
-        this.overtaker = new Overtaker(local, () -> expected.get(), options.retryDamage());
+        this.overtaker = new Overtaker(local, () -> expected.get(), options.retryDamage(), () -> turns.getAsLong());
         this.client =
                 new StorageClient(
                         peer,

@@ -41,7 +41,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -64,13 +64,9 @@ class ShipperTest {
                     .createIssuing("local", Duration.ofDays(9));
 
     private static ShipOptions options(Duration sessionAge) {
-        return options(sessionAge, 1 << 20);
-    }
-
-    private static ShipOptions options(Duration sessionAge, long inFlightBytes) {
         return new ShipOptions(
                 16,
-                inFlightBytes,
+                1 << 20,
                 Duration.ofMillis(10),
                 Duration.ofMillis(100),
                 Duration.ofSeconds(20),
@@ -556,27 +552,25 @@ class ShipperTest {
         return new GcEvent.Order(ONE, micros, micros, 0);
     }
 
-    /** In the order of the log the small piece comes after 20 s, and last. */
+    /** One for which a millisecond passes whenever it looks at the clock: it takes the same turns on any machine. */
+    private Shipper counting(ChunkId... expected) {
+        options = options(Duration.ofMinutes(5));
+        Shipper shipper = shipper(local);
+        AtomicLong nanos = new AtomicLong(System.nanoTime());
+        shipper.turns = () -> nanos.addAndGet(1_000_000);
+        shipper.expect(() -> List.of(expected));
+        return shipper;
+    }
+
+    /** In the order of the log the small piece comes last. */
     @Test
     void aBackupOvertakesWhatAnotherClientHasWritten() throws Exception {
-        options = options(Duration.ofMinutes(5), 5_000);
-        ChunkId flood = commit(local, TestFrames.ofAnother(1, 200));
+        ChunkId flood = commit(local, TestFrames.ofAnother(1, 400));
         ChunkId header = commit(local, TestFrames.piece(2, 1, 1_000));
-        AtomicBoolean slow = new AtomicBoolean(true);
-        answersInItsPlace(
-                watched(call -> {
-                    if (call.equals("append") && slow.get()) {
-                        Thread.sleep(100);
-                    }
-                }));
-        Shipper shipper = shipper(local);
-        shipper.expect(() -> List.of(flood, header));
-        shipper.start();
+        Shipper shipper = counting(flood, header).start();
 
-        await("the small piece", () -> peer.holds(header));
-        assertThat(peer.holds(flood)).isFalse();
-        slow.set(false);
         awaitCaughtUp(shipper);
+        assertThat(peer.inventory().subList(0, 200)).extracting(ChunkStore.Tailed::id).contains(header);
         assertThat(DeltaPlan.of(local.inventory(), peer.inventory()).bytes()).isZero();
         assertThat(shipper.status().piecesCommitted()).isEqualTo(2);
         await("the end of the catch-up", () -> shipper.status().catchUp().done());
@@ -647,7 +641,7 @@ class ShipperTest {
         shipper(
                         local,
                         () -> {
-                            calls.incrementAndGet();
+                            calls.addAndGet(peer.holds(header) ? 0 : 1); // afterwards it idles
                             return ONE;
                         })
                 .start();
