@@ -266,6 +266,11 @@ public final class FolderChunkStore implements CollectedStore {
         return mover;
     }
 
+    @Override
+    public boolean hasBucket() {
+        return mover.isPresent();
+    }
+
     /** What clients have sent that the store held, in bytes. */
     long repeatedBytes() {
         return repeated.written();

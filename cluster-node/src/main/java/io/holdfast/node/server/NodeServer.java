@@ -319,6 +319,7 @@ final class NodeServer implements AutoCloseable {
             data.serveStorage(
                     folder.get(),
                     own.verifier(),
+                    shipping,
                     storageTls.orElseThrow(),
                     guard,
                     cluster,

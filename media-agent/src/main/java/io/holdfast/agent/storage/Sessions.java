@@ -84,6 +84,11 @@ final class Sessions {
             share.sent(frames, bytes);
         }
 
+        /** Bytes that the client has sent, in all of its jobs since this process began. */
+        long hasSent() {
+            return share.bytes();
+        }
+
         /** Free bytes that the client must leave on the disk. */
         long leaves(ChunkStore.Usage usage) {
             return Math.max(usage.reservedBytes(), share.leavesBytes(usage.diskBytes()));
@@ -161,6 +166,10 @@ final class Sessions {
             bytes += moreBytes;
             dayFrames += more;
             dayBytes += moreBytes;
+        }
+
+        synchronized long bytes() {
+            return bytes;
         }
 
         /**

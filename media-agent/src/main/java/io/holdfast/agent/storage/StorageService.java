@@ -56,6 +56,7 @@ import java.time.InstantSource;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -131,6 +132,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private final Proofs proofs = new Proofs();
     private final BufferPool buffers;
     private final ScheduledExecutorService sweeper;
+    private volatile Supplier<Optional<ChunkStore.Usage>> otherSite = Optional::empty;
 
     /**
      * Serves {@code store}, which stays the caller's.
@@ -228,6 +230,15 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         sessions::expire, periodMillis, periodMillis, TimeUnit.MILLISECONDS);
     }
 
+    /**
+     * Makes clients leave room in the other site's store, too.
+     *
+     * @param usage of that store once it has all that this one has; empty while that is not known
+     */
+    public void leaveRoomAt(Supplier<Optional<ChunkStore.Usage>> usage) {
+        otherSite = usage;
+    }
+
     /** Ends all sessions. The store stays open. */
     @Override
     public void close() {
@@ -277,6 +288,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private StreamObserver<PutFrames> put(StreamObserver<PutReply> replies) {
         return new PutHandler(
                 store,
+                otherSite,
                 check,
                 sessions,
                 putStreams,
@@ -439,6 +451,8 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                                 .setFrameBytes(usage.frameBytes())
                                 .setPacks(usage.packs())
                                 .setFreeBytes(usage.freeBytes())
+                                .setDiskBytes(store.hasBucket() ? 0 : usage.diskBytes())
+                                .setFreeFrames(usage.freeFrames())
                                 .setEndPack(end.pack())
                                 .setEndOffset(end.offset())
                                 .build();
