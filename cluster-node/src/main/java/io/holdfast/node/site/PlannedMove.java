@@ -13,7 +13,12 @@ import io.holdfast.standard.Epoch;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
 import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.TreeMap;
+import io.holdfast.node.api.Sizes;
+import io.holdfast.replication.state.ClusterState;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -215,6 +220,25 @@ public final class PlannedMove {
                         ? MoveLimits.DEFAULT.whole()
                         : Duration.ofMillis(drain.limitMillis());
         return now.isAfter(since.plus(limit));
+    }
+
+    /** Whose complete backups the other site lacks, and how much they say that they have stored; the largest first. */
+    static String lacking(ClusterState state) {
+        Map<String, LongSummaryStatistics> byClient = new TreeMap<>();
+        for (JobRecord job : state.unprotectedPieces()) {
+            byClient.computeIfAbsent(
+                            job.row().orElseThrow().clientName(), _ -> new LongSummaryStatistics())
+                    .accept(job.totals().bytesStored());
+        }
+        return byClient.entrySet().stream()
+                .sorted(Comparator.comparingLong(client -> -client.getValue().getSum()))
+                .map(client ->
+                        client.getValue().getCount()
+                                + " of client "
+                                + client.getKey()
+                                + ", "
+                                + Sizes.of(client.getValue().getSum()))
+                .collect(Collectors.joining("; "));
     }
 
     /** Waits until the other site has everything. @return false when it took too long */

@@ -392,11 +392,11 @@ public final class SiteOperations {
     }
 
     private String notLevel(RunningMove now) {
-        int pieces = log.state().unprotectedPieces().size();
+        String lacking = PlannedMove.lacking(log.state());
         return "the other site did not draw level within "
                 + now.limits.barrier().toSeconds()
                 + " s"
-                + (pieces == 0 ? "" : " (" + pieces + " pieces are not there)")
+                + (lacking.isEmpty() ? "" : " (pieces not there: " + lacking + ")")
                 + "; the switchover is taken back, and epoch "
                 + now.from
                 + " goes on"
@@ -405,7 +405,8 @@ public final class SiteOperations {
                         : ", with a new job for each that was checkpointed ("
                                 + now.stopped.size()
                                 + ")")
-                + ". Heal the way to the other site, then run switchover again";
+                + ". Heal the way to the other site, or let the line carry the rest, then run"
+                + " switchover again; --barrier waits longer";
     }
 
     /** Whether the planned epoch is there: committed here, or seen active at the other site. */

@@ -322,6 +322,22 @@ class SiteControllerTest {
         FakeSite.eventually("it takes jobs again", () -> local.did.contains("submit SwitchAbort"));
     }
 
+    @Test
+    void aMoveThatIsNotLevelSaysWhoseBackupsItWaitedFor() throws Exception {
+        FakeSite local = inSync();
+        TestCluster cluster = TestCluster.create();
+        cluster.complete(cluster.backup(TestCluster.CRIT, 1));
+        cluster.complete(cluster.backup(TestCluster.NONCRIT, 2));
+        cluster.complete(cluster.backup(TestCluster.NONCRIT, 3));
+        cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 4)));
+        local.state = cluster.state();
+        local.level = () -> false;
+        assertThatThrownBy(() -> moveWithoutDrain(local).get(30, TimeUnit.SECONDS))
+                .hasMessageContaining(
+                        "not there: 2 of client noncrit, 500 B; 1 of client crit, 250 B")
+                .hasMessageContaining("--barrier");
+    }
+
     /** Another leader found it left behind: a job may begin at any time, so nothing is promised. */
     @Test
     void aMoveThatTheRecordDoesNotWaitForIsTakenBack() throws Exception {
