@@ -6,10 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.grpc.CallOptions;
-import io.grpc.ClientCall;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
@@ -19,8 +17,6 @@ import io.holdfast.agent.proto.v1.DescribeReply;
 import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
-import io.holdfast.agent.proto.v1.PutReply;
-import io.holdfast.agent.proto.v1.PutRequest;
 import io.holdfast.agent.proto.v1.QueryReply;
 import io.holdfast.agent.proto.v1.QueryRequest;
 import io.holdfast.agent.proto.v1.StorageGrpc;
@@ -307,25 +303,6 @@ class GrpcTlsTest {
                                 StoreStatusRequest.getDefaultInstance()))
                 .isInstanceOf(StatusRuntimeException.class)
                 .hasMessage("UNIMPLEMENTED: This server knows no such method");
-    }
-
-    /** The caller has got its refusals, and never ends its calls. */
-    @Test
-    void refusedCallsThatAreLeftOpenEndTheConnection() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
-        ManagedChannel channel =
-                dial(host, pki.member(PeerIdentity.AGENT, "evil"), PeerIdentity.STORAGE);
-        assertThat(describe(channel).getId()).isEqualTo("evil");
-        CountDownLatch left = new CountDownLatch(1);
-        channel.notifyWhenStateChanged(ConnectivityState.READY, left::countDown);
-        for (int i = 0; i <= BoundedStreams.MOST; i++) {
-            // A call of one message would not be sent before that.
-            ClientCall<PutRequest, PutReply> call =
-                    channel.newCall(StorageGrpc.getPutMethod(), CallOptions.DEFAULT);
-            call.start(new ClientCall.Listener<>() {}, new Metadata());
-        }
-        assertThat(left.await(30, TimeUnit.SECONDS)).isTrue();
-        eventually(() -> assertThat(describe(channel).getId()).isEqualTo("evil"));
     }
 
     /** It is told why, and does not stay. */

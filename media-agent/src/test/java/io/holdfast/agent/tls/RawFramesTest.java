@@ -5,25 +5,30 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.ManagedChannel;
 import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
+import io.holdfast.agent.proto.v1.StorageGrpc;
 import io.holdfast.standard.Endpoint;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A node calls a stolen agent, which answers with frames of HTTP/2 that no gRPC would send. */
-class CalledAgentTest {
+/** A stolen agent, called or calling, sends frames of HTTP/2 that no gRPC would send. */
+class RawFramesTest {
     private static final int HEADERS = 1;
     private static final int SETTINGS = 4;
     private static final int PUSH_PROMISE = 5;
@@ -32,6 +37,9 @@ class CalledAgentTest {
     private static final int END_HEADERS = 4;
     private static final int FIRST_CALL = 3;
     private static final int PATIENCE_MILLIS = 60_000;
+
+    private static final byte[] PREFACE =
+            "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
     /** The headers of {@code GET /} by https, as HPACK has them. */
     private static final byte[] GET_ROOT = {(byte) 0x82, (byte) 0x87, (byte) 0x84};
@@ -77,7 +85,7 @@ class CalledAgentTest {
         socket.setSoTimeout(PATIENCE_MILLIS);
         socket.setTcpNoDelay(true);
         socket.setHandshakeApplicationProtocolSelector((_, _) -> "h2");
-        socket.getInputStream().skipNBytes(24);
+        socket.getInputStream().skipNBytes(PREFACE.length);
         socket.getOutputStream().write(frame(SETTINGS, 0, 0, new byte[0]));
         readUntil(socket, HEADERS);
         return socket;
@@ -101,7 +109,7 @@ class CalledAgentTest {
         } while ((head & 0xff) != type);
     }
 
-    /** Whether the node still answers, after it has read these frames. */
+    /** Whether the other end still answers, after it has read these frames. */
     private static boolean bears(SSLSocket socket, byte[]... frames) throws IOException {
         try {
             for (byte[] frame : frames) {
@@ -134,6 +142,64 @@ class CalledAgentTest {
         }
         assertThat(bears(socket)).isTrue();
         assertThat(bears(socket, promises)).isFalse();
+    }
+
+    /** A caller that is gRPC would end each call when it is refused. */
+    @Test
+    void refusedCallsThatItLeavesOpenEndTheConnection() throws IOException {
+        try (GrpcServerHost host =
+                        GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE, "s1"))
+                                .listen(new InetSocketAddress("127.0.0.1", 0))
+                                .service(
+                                        new StorageGrpc.StorageImplBase() {},
+                                        Set.of(PeerIdentity.NODE))
+                                .start();
+                SSLSocket socket = calling(host.port())) {
+            byte[] headers =
+                    headers(
+                            ":method", "POST",
+                            ":scheme", "https",
+                            ":path", "/" + StorageGrpc.getPutMethod().getFullMethodName(),
+                            "content-type", "application/grpc",
+                            "te", "trailers");
+            for (int i = 0; i < BoundedStreams.MOST; i++) {
+                socket.getOutputStream().write(frame(HEADERS, END_HEADERS, 1 + 2 * i, headers));
+                readUntil(socket, HEADERS);
+            }
+            assertThat(bears(socket)).isTrue();
+            byte[] oneMore = frame(HEADERS, END_HEADERS, 1 + 2 * BoundedStreams.MOST, headers);
+            assertThat(bears(socket, oneMore)).isFalse();
+        }
+    }
+
+    private SSLSocket calling(int port) throws IOException {
+        SSLSocket socket =
+                (SSLSocket)
+                        pki.member(PeerIdentity.AGENT, "evil")
+                                .sslContext(Set.of(PeerIdentity.STORAGE))
+                                .getSocketFactory()
+                                .createSocket("127.0.0.1", port);
+        SSLParameters parameters = socket.getSSLParameters();
+        parameters.setApplicationProtocols(new String[] {"h2"});
+        socket.setSSLParameters(parameters);
+        socket.setSoTimeout(PATIENCE_MILLIS);
+        socket.setTcpNoDelay(true);
+        socket.getOutputStream().write(PREFACE);
+        socket.getOutputStream().write(frame(SETTINGS, 0, 0, new byte[0]));
+        return socket;
+    }
+
+    /** Short names and values in turn, as literals of HPACK. */
+    private static byte[] headers(String... words) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        for (int i = 0; i < words.length; i++) {
+            if (i % 2 == 0) {
+                out.write(0);
+            }
+            out.write(words[i].length());
+            out.writeBytes(words[i].getBytes(StandardCharsets.US_ASCII));
+        }
+        return out.toByteArray();
     }
 
     @Test
