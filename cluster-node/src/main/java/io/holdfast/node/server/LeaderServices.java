@@ -26,6 +26,7 @@ import io.holdfast.replication.raft.RaftEvents;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.SubmitException;
 import io.holdfast.replication.site.ProtectionWatch;
+import io.holdfast.replication.site.SiteAckSender;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Draining;
@@ -67,12 +68,17 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     private static final Logger LOG = LoggerFactory.getLogger(LeaderServices.class);
     private static final Duration FAST = Duration.ofMillis(100);
     private static final Duration SLOW = Duration.ofMillis(500);
-    private static final Duration CALM = Duration.ofSeconds(30);
+    private static final Duration CALM = Duration.ofMinutes(1);
 
     /** How long catalogs that are level are left alone while nothing is written into the record. */
     private static final Duration QUIET = Duration.ofSeconds(2);
 
+    /** How long a write may wait for the other site's acknowledgement. */
     private static final Duration IN_TIME = Duration.ofSeconds(3);
+
+    /** How long that site may be silent while no write waits. */
+    private static final Duration SILENT = SiteAckSender.SELDOM.plusSeconds(1);
+
     private static final Duration BOOTSTRAP_PATIENCE = Duration.ofSeconds(30);
 
     private final String self;
@@ -519,7 +525,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     public void watchReplication(SiteController controller) {
         List<String> passive = mbr.get().nodes(site.peer()).stream().map(NodeAddress::id).toList();
         if (!overdue.getAsBoolean()
-                && handler.heardWithin(passive, IN_TIME) >= passive.size() / 2 + 1) {
+                && handler.heardWithin(passive, SILENT) >= passive.size() / 2 + 1) {
             controller.post(new SiteEvent.PeerInTime());
         }
     }

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *       to be here whole: this finds packs that are gone. Not before a new store has been level once: that
  *       is the shipper's work.
  *   <li>Once in {@link Options#retry} it looks whether packs were removed under the store.
- *   <li>Frames whose damage somebody has met are put back within {@link Options#look}.
+ *   <li>Frames whose damage somebody has met are put back within five times {@link Options#look}.
  *   <li>It reads the log from its start to its end once in {@link Options#period}, at no more than the rate
  *       that this takes, or {@link Options#leastBytesPerSecond}. A small store is read more often: one of 1 GB in each
  *       quarter of an hour, one of 30 MB in each half minute. Where it stands survives restarts.
@@ -63,7 +63,7 @@ public final class Scrub implements AutoCloseable {
      *
      * @param period from the start of one reading of the whole store to that of the next, at most
      * @param leastBytesPerSecond read at least so fast, so that a small store is soon known to be sound
-     * @param look how often damage that others have met is looked for
+     * @param look how often a reading goes on; between two readings it wakes a fifth as often
      * @param retry how long after a failure, or after damage that could not be mended, it is tried again;
      *     and how often the packs are looked for
      * @param sooner whether a small store is read more often than the period asks
@@ -182,7 +182,8 @@ public final class Scrub implements AutoCloseable {
     }
 
     private void run() {
-        while (rest(options.look())) {
+        int looks = 1;
+        while (rest(options.look().multipliedBy(looks))) {
             checkPacksWhenDue();
             Instant now = clock.instant();
             long damaged = store.damagedFrames();
@@ -209,6 +210,7 @@ public final class Scrub implements AutoCloseable {
                 LOG.warn("The store is read on later: {}", e.toString());
                 rest(options.retry());
             }
+            looks = mark.at().equals(LogPosition.START) ? SOON_LOOKS : 1;
         }
     }
 

@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Shipper implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Shipper.class);
-    private static final Duration CALM = Duration.ofSeconds(10);
+    private static final Duration CALM = Duration.ofSeconds(30);
     private static final Duration SAVE_EVERY = Duration.ofSeconds(1);
 
     /** How long a growing log is let grow before its end is offered, unless it has grown by so much. */

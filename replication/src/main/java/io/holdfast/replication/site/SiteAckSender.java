@@ -28,8 +28,11 @@ import org.slf4j.LoggerFactory;
  * <p>It keeps the promise: once {@link #gate} has returned, nothing of a lower epoch is acknowledged.
  */
 public final class SiteAckSender implements RaftEvents, AutoCloseable {
-    /** How often the last index is told again; half as often once the log has stood still for half a minute. */
+    /** How often the last index is told again. */
     public static final Duration REPEAT = Duration.ofSeconds(1);
+
+    /** The same, once the log has stood still for half a minute. A new index is told at once all the same. */
+    public static final Duration SELDOM = Duration.ofSeconds(4);
 
     private static final Logger LOG = LoggerFactory.getLogger(SiteAckSender.class);
     private static final long RETRY_MILLIS = 200;
@@ -145,7 +148,7 @@ public final class SiteAckSender implements RaftEvents, AutoCloseable {
                     }
                 }
                 boolean still = System.nanoTime() - appliedNanos > STILL.toNanos();
-                pause = REPEAT.toMillis() * (still ? 2 : 1);
+                pause = (still ? SELDOM : REPEAT).toMillis();
                 for (Map.Entry<UUID, Progress> lineage : lineages.entrySet()) {
                     if (!closed && lineage.getValue().fresh && !send(lineage)) {
                         pause = RETRY_MILLIS;
