@@ -1,2 +1,2 @@
-@param io.holdfast.node.console.Visit visit
+@param io.holdfast.node.console.Exchange visit
 <input type="hidden" name="csrf" value="${visit.csrf()}">

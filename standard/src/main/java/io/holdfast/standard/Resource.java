@@ -84,6 +84,12 @@ public record Resource(
         ACCOUNT,
         /** The provider of single sign-on. */
         SIGN_ON,
+        /** A data owner, with the people who act for it. */
+        OWNER,
+        /** A server of the data owners' portal. */
+        PORTAL,
+        /** What a data owner has said of a restore test, signed. */
+        VERDICT,
         /** Who is told what, and how. */
         ALERT,
         /** Certificates that nobody accepts any more. */

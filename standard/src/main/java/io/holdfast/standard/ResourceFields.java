@@ -16,45 +16,43 @@ public final class ResourceFields {
     private static final String ANY = "*";
 
     private static final Map<Resource.Type, List<String>> KNOWN =
-            Map.of(
-                    Resource.Type.CLIENT,
-                    Stream.concat(
-                                    Stream.of(
-                                            "address",
-                                            "drAddress",
-                                            "sourcePath",
-                                            "owner",
-                                            "domainKey",
-                                            "group",
-                                            "retired"),
-                                    BackupRules.FIELDS.stream())
-                            .toList(),
-                    Resource.Type.ALERT,
-                    AlertResource.FIELDS,
-                    Resource.Type.CONTACT,
-                    List.of("phone", "site"),
-                    Resource.Type.GROUP,
-                    List.of("schedule", "policy", "device"),
-                    Resource.Type.DEVICE,
-                    List.of("ip", "storage", "location"),
-                    Resource.Type.SCHEDULE,
-                    List.of("cron", "zone", "level"),
-                    Resource.Type.POLICY,
-                    List.of(
-                            "retention",
-                            "retentionDr",
-                            "drMayExpireFirst",
-                            "greenAt",
-                            "lock",
-                            "rpo",
-                            "rto",
-                            "maxShrink"),
-                    Resource.Type.CATALOG,
-                    List.of("address", "combined"),
-                    Resource.Type.REPLICATION,
-                    List.of("localIp", "localPort", "remoteIp", "remotePort"),
-                    Resource.Type.DOMAIN_KEY,
-                    List.of("domain", "keyEpoch", "slot." + ANY));
+            Map.ofEntries(
+                    Map.entry(
+                            Resource.Type.CLIENT,
+                            Stream.concat(
+                                            Stream.of(
+                                                    "address",
+                                                    "drAddress",
+                                                    "sourcePath",
+                                                    "owner",
+                                                    "domainKey",
+                                                    "group",
+                                                    "retired"),
+                                            BackupRules.FIELDS.stream())
+                                    .toList()),
+                    Map.entry(Resource.Type.ALERT, AlertResource.FIELDS),
+                    Map.entry(Resource.Type.CONTACT, List.of("phone", "site")),
+                    Map.entry(Resource.Type.GROUP, List.of("schedule", "policy", "device")),
+                    Map.entry(Resource.Type.DEVICE, List.of("ip", "storage", "location")),
+                    Map.entry(Resource.Type.SCHEDULE, List.of("cron", "zone", "level")),
+                    Map.entry(
+                            Resource.Type.POLICY,
+                            List.of(
+                                    "retention",
+                                    "retentionDr",
+                                    "drMayExpireFirst",
+                                    "greenAt",
+                                    "lock",
+                                    "rpo",
+                                    "rto",
+                                    "maxShrink")),
+                    Map.entry(Resource.Type.CATALOG, List.of("address", "combined")),
+                    Map.entry(
+                            Resource.Type.REPLICATION,
+                            List.of("localIp", "localPort", "remoteIp", "remotePort")),
+                    Map.entry(
+                            Resource.Type.DOMAIN_KEY, List.of("domain", "keyEpoch", "slot." + ANY)),
+                    Map.entry(Resource.Type.OWNER, List.of("person", "testFolder")));
 
     private ResourceFields() {}
 
@@ -98,7 +96,8 @@ public final class ResourceFields {
                     case DOMAIN_KEY -> DomainKeyResource.of(resource).toResource(id);
                     case APPROVAL, FOUR_EYES -> resource;
                     case REHEARSAL -> RehearsalResource.of(resource).toResource(id);
-                    case ACCOUNT, SIGN_ON -> resource;
+                    case ACCOUNT, SIGN_ON, PORTAL, VERDICT -> resource;
+                    case OWNER -> OwnerResource.of(resource).toResource(id);
                     case OPERATOR -> OperatorResource.of(resource).toResource(id);
                     case INVITATION, REVOCATION -> resource;
                 };

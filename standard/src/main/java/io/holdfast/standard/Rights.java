@@ -29,7 +29,7 @@ public record Rights(List<Held> roles) {
     /** Nothing at all. */
     public static final Rights NONE = new Rights(List.of());
 
-    /** What somebody is there for. Each may {@link Permission#VIEW}. */
+    /** What somebody is there for. Each but a data owner may {@link Permission#VIEW}. */
     public enum Role {
         /** Looks, and changes nothing. */
         VIEWER,
@@ -42,7 +42,9 @@ public record Rights(List<Held> roles) {
         /** Watches the others, and can stop them; reads no file. */
         SECURITY_OFFICER,
         /** May do everything. */
-        ADMINISTRATOR;
+        ADMINISTRATOR,
+        /** Uses the portal. The record says for which clients, so this role has no scope, and no other beside it. */
+        DATA_OWNER;
 
         /** What it allows where it has no scope. */
         public Set<Permission> permissions() {
@@ -71,6 +73,7 @@ public record Rights(List<Held> roles) {
                                 Permission.REVOKE,
                                 Permission.APPROVE);
                 case ADMINISTRATOR -> EnumSet.allOf(Permission.class);
+                case DATA_OWNER -> EnumSet.of(Permission.OWN);
             };
         }
 
@@ -190,6 +193,11 @@ public record Rights(List<Held> roles) {
                 || print(roles).getBytes(StandardCharsets.UTF_8).length > MOST_BYTES) {
             throw tooMany(print(roles));
         }
+        if (roles.stream().anyMatch(h -> h.role() == Role.DATA_OWNER)
+                && (roles.size() > 1 || roles.getFirst().scope() != Scope.EVERYTHING)) {
+            throw new FormatException(
+                    "list of roles", print(roles), 0, "data-owner alone, and without a scope");
+        }
     }
 
     private static FormatException tooMany(String text) {
@@ -243,6 +251,11 @@ public record Rights(List<Held> roles) {
     /** Whether everything is allowed. */
     public boolean isAdministrator() {
         return may(Permission.ADMINISTER);
+    }
+
+    /** Whether these are a data owner's. */
+    public boolean isOwner() {
+        return roles.size() == 1 && roles.getFirst().role() == Role.DATA_OWNER;
     }
 
     /** Whether these allow all that the others do, whichever clients there are. */

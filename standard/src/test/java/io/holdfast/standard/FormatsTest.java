@@ -211,7 +211,8 @@ class FormatsTest {
                                 case APPROVAL, FOUR_EYES -> resource;
                                 case REHEARSAL -> RehearsalResource.of(resource).toResource(ID);
                                 case INVITATION -> resource;
-                                case ACCOUNT, SIGN_ON -> resource;
+                                case ACCOUNT, SIGN_ON, PORTAL, VERDICT -> resource;
+                                case OWNER -> OwnerResource.of(resource).toResource(ID);
                                 case OPERATOR -> OperatorResource.of(resource).toResource(ID);
                                 case REVOCATION -> RevocationResource.of(resource).toResource(ID);
                             };

@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 
 /**
  * The one place where a person's rights are checked. Administrators pass, and nodes, which the REST server has let in for
- * their few calls; for everybody else the {@link Rules} decide. A call without a {@link Caller} is refused. Thread-safe.
+ * their few calls; for data owners the {@link OwnerRules} decide, and for everybody else the {@link Rules}. A call without a {@link Caller} is refused. Thread-safe.
  */
 public final class Gate {
     private static final Rules RULES = new Rules();
@@ -29,6 +29,9 @@ public final class Gate {
                                             "Log in"));
             if (caller.isNode() || caller.rights().isAdministrator()) {
                 return call.on(node);
+            }
+            if (caller.rights().isOwner()) {
+                return new OwnerRules(caller, record.get(), node, clock.instant()).answer(call);
             }
             return RULES.answer(
                     call,

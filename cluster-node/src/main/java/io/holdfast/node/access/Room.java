@@ -4,6 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Requests;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Resource;
 import java.util.Map;
 import java.util.Objects;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * is always taken, and so is what administrators and schedules add.
  */
 final class Room {
-    /** Of all resources, by {@link #weight}: some 12,000 clients. */
+    /** Of all resources but verdicts, which have a bound of their own, by {@link #weight}: some 12,000 clients. */
     static final long RESOURCES = 32 << 20;
 
     /** Of the identifiers of all jobs, in characters: thrice what the usual ones take. */
@@ -40,7 +41,12 @@ final class Room {
                                                         .orElse(0L)))
                         .sum();
         if (more > 0
-                && more + state.resources().stream().mapToLong(r -> weight(r.resource())).sum()
+                && more
+                                + state.resources().stream()
+                                        .map(VersionedResource::resource)
+                                        .filter(r -> r.type() != Resource.Type.VERDICT)
+                                        .mapToLong(Room::weight)
+                                        .sum()
                         > RESOURCES) {
             throw full(
                     "the clients, groups and policies would take more than "

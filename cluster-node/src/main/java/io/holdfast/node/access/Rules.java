@@ -45,6 +45,8 @@ final class Rules {
         anybody("changeOwnAccount");
         whole(Permission.AUDIT, "accounts");
         whole(Permission.REVOKE, "deleteAccount");
+        somewhere(VIEW, "systems", (reach, call) -> call.on(reach.api()));
+        scoped(VIEW, "verdicts", String.class, (r, client) -> r.forClient(client).verdicts(client));
     }
 
     /** Sums cannot be narrowed afterwards: the first two are made of the caller's clients alone. */

@@ -52,7 +52,8 @@ final class Shown {
         Optional<ResourceView> whole = Optional.of(view);
         return switch (resource.type()) {
             case GROUP, SCHEDULE, POLICY, DEVICE, CATALOG, CONTACT -> whole;
-            case REPLICATION, REHEARSAL, REVOCATION, OPERATOR -> whole.filter(_ -> reach.isAll());
+            case REPLICATION, REHEARSAL, REVOCATION, OPERATOR, OWNER, PORTAL ->
+                    whole.filter(_ -> reach.isAll());
             // Who changes a client writes its secrets back as they were.
             case CLIENT ->
                     whole.filter(_ -> reach.has(resource))

@@ -8,6 +8,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.init.ClientSecrets;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.init.RecordedKey;
+import io.holdfast.node.record.Owners;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.service.Harm;
 import io.holdfast.replication.state.ClusterState;
@@ -173,6 +174,11 @@ final class Writes {
             return;
         }
         requireNot(!keys(old.get()).equals(keys(next)), "change the keys of " + name);
+        requireNot(
+                !was.orElseThrow().owner().equals(now.owner())
+                        && (Owners.of(state, next).isPresent()
+                                || Owners.of(state, old.get()).isPresent()),
+                "choose who restores and certifies " + name + " in the portal");
         for (Permission permission : Permission.values()) {
             Reach reach = clients.to(permission);
             requireNot(

@@ -33,6 +33,7 @@ record Notice(String kind, String subject, String what, String next) {
                     "incomplete-backup",
                     "index",
                     "no-answer",
+                    "not-certified",
                     "returned",
                     "row-set-aside",
                     "rto",
@@ -40,6 +41,7 @@ record Notice(String kind, String subject, String what, String next) {
                     "suspended",
                     SWITCHOVER,
                     "test",
+                    "test-due",
                     "warned-backup");
 
     /** The worst first, and the cluster before its clients: no client pushes it out of a message. */

@@ -6,6 +6,7 @@ import io.holdfast.node.api.AlertApi;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.HoldView;
 import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
@@ -51,6 +52,7 @@ final class Deeds {
                     Map.entry("sealedPiece", "open piece"),
                     Map.entry("auditPart", "export audit log"),
                     Map.entry("putAccount", "set account"),
+                    Map.entry("judge", "judge restore test"),
                     Map.entry("deleteAccount", "remove account"),
                     Map.entry("collect", "collect garbage"),
                     Map.entry("verify", "verify stores"),
@@ -153,6 +155,7 @@ final class Deeds {
                                             .name()
                                             .toLowerCase(Locale.ROOT)
                                             .replace('_', ' '));
+            case OwnerApi.Verdict verdict -> judged(asked, verdict);
             case RehearsalView report ->
                     asked.ended(Deed.Result.DONE, "verdict " + report.verdict());
             case List<?> all
@@ -172,6 +175,36 @@ final class Deeds {
                             asked.detail());
             case null, default -> asked;
         };
+    }
+
+    /** All that is evidence: the record keeps only the newest verdicts. */
+    private static Deed judged(Deed asked, OwnerApi.Verdict verdict) {
+        OwnerApi.Judgement said = verdict.judgement();
+        OwnerApi.RestoreTest test = said.test();
+        return new Deed(
+                asked.who(),
+                asked.action(),
+                test.clientName(),
+                Deed.Result.DONE,
+                String.join(
+                        "; ",
+                        said.satisfied() ? "satisfied" : "not satisfied",
+                        "job " + test.job() + " of " + test.began() + ": " + test.result(),
+                        test.files()
+                                + " files, "
+                                + test.bytes()
+                                + " bytes, "
+                                + test.millis()
+                                + " ms, "
+                                + test.warnings()
+                                + " warnings",
+                        (test.whole() ? "backup " : "incomplete backup ")
+                                + test.piece()
+                                + " of "
+                                + test.point(),
+                        "root " + test.root(),
+                        "signature " + verdict.proof().signature(),
+                        "comment: " + said.comment()));
     }
 
     /** With why it was not done, or may not have been. */

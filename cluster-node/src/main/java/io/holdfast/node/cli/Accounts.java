@@ -45,7 +45,7 @@ import java.util.concurrent.locks.LockSupport;
 final class Accounts {
     /** What a role is, for the help. */
     static final String ROLES =
-            "viewer, restore-operator, backup-operator, dr-operator, security-officer or administrator; for some clients: ROLE:group=NAME, ROLE:domain=NAME; several with commas.";
+            "viewer, restore-operator, backup-operator, dr-operator, security-officer or administrator; for some clients: ROLE:group=NAME, ROLE:domain=NAME; several with commas. Or data-owner, for the portal.";
 
     /** A certificate that replaces another one begins so early, for clocks that disagree. */
     private static final Duration EARLY = Duration.ofMinutes(1);

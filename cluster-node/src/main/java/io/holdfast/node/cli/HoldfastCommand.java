@@ -65,6 +65,8 @@ public final class HoldfastCommand implements Runnable {
                     UserCommand.class,
                     TokenCommand.class,
                     SsoCommand.class,
+                    OwnerCommand.class,
+                    PortalCommand.class,
                     JoinCommand.class,
                     InvitationCommand.class,
                     KeyCommand.class,
@@ -144,8 +146,8 @@ public final class HoldfastCommand implements Runnable {
 
     /** Runs the command and ends the JVM with its exit code. */
     public static void main(String[] args) {
-        if (args.length > 0 && List.of("server", "agent").contains(args[0])) {
-            // Before the first logger: these two log what they do, the others only trouble.
+        if (args.length > 0 && List.of("server", "agent", "portal").contains(args[0])) {
+            // Before the first logger: these log what they do, the others only trouble.
             setDefault("holdfast.log", "INFO");
         }
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);

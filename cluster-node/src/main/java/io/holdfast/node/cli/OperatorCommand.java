@@ -68,6 +68,7 @@ final class OperatorCommand {
         for (Rights.Held held : rights.roles()) {
             Rights alone = new Rights(List.of(held));
             if (!alone.may(Permission.VIEW)
+                    && !alone.isOwner()
                     && cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
                             .noneMatch(c -> alone.may(Permission.VIEW, c.toResource()))) {
                 output.note("! No client is in the scope of a " + held.title() + " yet.");

@@ -149,7 +149,7 @@ final class RecordCommands {
 
         /** {@code a group}, {@code an alert}. */
         final String one() {
-            return (kind == Kind.ALERT ? "an " : "a ") + kind.type().word();
+            return (kind == Kind.ALERT || kind == Kind.OWNER ? "an " : "a ") + kind.type().word();
         }
 
         final List<ResourceView> all(ClusterClient cluster) {

@@ -9,7 +9,6 @@ import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.Pass;
 import io.holdfast.node.init.Seal;
 import io.holdfast.node.init.SignOn;
-import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.TimeSpan;
 import java.io.IOException;
@@ -67,11 +66,18 @@ final class UserCommand {
                 throws IOException {
             SecureRandom random = new SecureRandom();
             Account account = fresh.account();
-            Endpoint node = accounts.best();
+            boolean isOwner = account.isOwner();
+            if (isOwner && who != null) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "The portal has no single sign-on.",
+                        "Leave --sso out: a data owner chooses a password.");
+            }
+            String door = isOwner ? PortalCommand.address(cluster) : Pass.console(accounts.best());
             Map<String, Object> result = new LinkedHashMap<>();
             result.put("user", account.name());
-            result.put("console", Pass.console(node));
-            String text = "Sign in at " + Pass.console(node);
+            result.put(isOwner ? "portal" : "console", door);
+            String text = "Sign in at " + door;
             if (who != null) {
                 String person = who;
                 SignOn provider = provider(cluster, accounts, account.name(), person);
@@ -107,12 +113,12 @@ final class UserCommand {
                 account =
                         account.underLink(
                                 pass, accounts.now().plus(validity.time()), fresh.wallet(), random);
-                result.put("link", pass.link(node));
+                result.put("link", pass.link(door));
                 text =
                         "Give this link to that person alone, to choose a password. It works once, within "
                                 + TimeSpan.of(validity.time())
                                 + ":\n\n  "
-                                + pass.link(node)
+                                + pass.link(door)
                                 + "\n\n";
             }
             Saved<AccountView> saved = write.apply(account);
@@ -228,6 +234,14 @@ final class UserCommand {
                         accounts,
                         next -> accounts.replace(old, next),
                         output);
+            }
+            // A portal has seen an owner's password and sessions, which must never open more.
+            if (wanted.orElseThrow().isOwner()
+                    != CertifiedRights.orNone(Accounts.proved(old, opened)).isOwner()) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "Who changes between portal and console needs a new password; nothing was done.",
+                        "Add --reset.");
             }
             Saved<AccountView> saved = accounts.replace(old, accounts.certifiedAnew(old, issuer));
             output.saved(saved, is(saved.result()) + " That holds for open sessions, too.");

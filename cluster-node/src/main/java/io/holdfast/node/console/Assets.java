@@ -50,6 +50,11 @@ public class Assets {
 
     @Get("/assets/{+name}")
     HttpResponse<?> serve(String name) {
+        return answer(name);
+    }
+
+    /** The answer to a request for one. */
+    public static HttpResponse<?> answer(String name) {
         Asset asset = ALL.get(name);
         return asset == null
                 ? HttpResponse.notFound()

@@ -75,11 +75,12 @@ public record ConsoleCertificate(SslContext tls) {
     /** Hands it to Micronaut. */
     @Singleton
     @Replaces(CertificateProvidedSslBuilder.class)
-    static final class Shown implements ServerSslBuilder {
+    public static class Shown implements ServerSslBuilder {
         private final ServerSslConfiguration configuration;
         private final ConsoleCertificate certificate;
 
-        Shown(ServerSslConfiguration configuration, ConsoleCertificate certificate) {
+        /** For the bean. */
+        public Shown(ServerSslConfiguration configuration, ConsoleCertificate certificate) {
             this.configuration = configuration;
             this.certificate = certificate;
         }

@@ -34,29 +34,39 @@ public final class ConsoleServer implements AutoCloseable {
      * @throws IOException when the port is taken
      */
     public static ConsoleServer start(Endpoint at, Object... beans) throws IOException {
+        return serve(
+                ENABLED,
+                "The console cannot listen at " + at + ", one port above the REST API",
+                at,
+                beans);
+    }
+
+    /**
+     * Starts a server of other pages, with the same bounds.
+     *
+     * @param enabled the property that their beans require
+     * @param taken what is said when the port is
+     */
+    public static ConsoleServer serve(String enabled, String taken, Endpoint at, Object... beans)
+            throws IOException {
         ApplicationContext context =
                 ApplicationContext.builder()
                         .deduceEnvironment(false)
                         .banner(false)
                         .singletons(beans)
-                        .properties(settings(at))
+                        .properties(settings(enabled, at))
                         .build();
         try {
             return new ConsoleServer(context.start().getBean(EmbeddedServer.class).start());
         } catch (ServerStartupException | BeanInstantiationException e) {
             context.close();
-            throw new IOException(
-                    "The console cannot listen at "
-                            + at
-                            + ", one port above the REST API: "
-                            + Throwables.getRootCause(e).getMessage(),
-                    e);
+            throw new IOException(taken + ": " + Throwables.getRootCause(e).getMessage(), e);
         }
     }
 
-    private static Map<String, Object> settings(Endpoint at) {
+    private static Map<String, Object> settings(String enabled, Endpoint at) {
         return Map.ofEntries(
-                Map.entry(ENABLED, true),
+                Map.entry(enabled, true),
                 // Entrance judges origins; Micronaut would refuse every form at a loopback address.
                 Map.entry("micronaut.server.cors.localhost-pass-through", true),
                 Map.entry("micronaut.server.host", at.host()),

@@ -7,7 +7,6 @@ import io.micronaut.context.event.BeanCreatedEventListener;
 import io.micronaut.core.annotation.Order;
 import io.micronaut.core.convert.ArgumentConversionContext;
 import io.micronaut.core.type.Argument;
-import io.micronaut.http.HttpMethod;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
@@ -18,14 +17,10 @@ import io.micronaut.http.annotation.ResponseFilter;
 import io.micronaut.http.annotation.ServerFilter;
 import io.micronaut.http.bind.binders.PostponedRequestArgumentBinder;
 import io.micronaut.http.bind.binders.TypedRequestArgumentBinder;
-import io.micronaut.http.server.netty.NettyHttpRequest;
 import io.micronaut.http.server.netty.NettyServerCustomizer;
 import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
-import io.micronaut.web.router.RouteAttributes;
 import jakarta.inject.Singleton;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -34,8 +29,6 @@ import org.jspecify.annotations.Nullable;
 @ServerFilter(ServerFilter.MATCH_ALL_PATTERN)
 final class Entrance {
     private static final String VISIT = "holdfast.visit";
-    private static final String POLICY =
-            "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'; object-src 'none'";
 
     private final Sessions sessions;
     private final Backstage backstage;
@@ -60,18 +53,11 @@ final class Entrance {
         Optional<Person> person = sessions.find(request);
         Visit visit = new Visit(backstage, request, person);
         request.setAttribute(VISIT, visit);
-        if (!reads(request) && isFromElsewhere(request)) {
-            return Optional.of(
-                    visit.problem(
-                            HttpStatus.FORBIDDEN,
-                            "Nothing was done",
-                            "A page of another site has sent this form.",
-                            "Open the console yourself, and do it there."));
+        if (visit.isForged()) {
+            return Optional.of(visit.refuseForged());
         }
         if (person.isPresent()) {
-            if (request instanceof NettyHttpRequest<?> netty) {
-                Browsers.welcome(netty.getChannelHandlerContext().channel());
-            }
+            visit.welcome();
             return allowance.take(visit.name(), request.getContentLength())
                     ? Optional.empty()
                     : Optional.of(
@@ -81,13 +67,7 @@ final class Entrance {
                                     "You have sent this node too many large requests.",
                                     "Try again in a minute, or in a shell."));
         }
-        if (!isOpen(request)) {
-            return Optional.of(
-                    visit.go(Links.to("/login", "back", reads(request) ? visit.address() : null)));
-        }
-        return request.getContentLength() > Allowance.SMALL
-                ? Optional.of(HttpResponse.status(HttpStatus.REQUEST_ENTITY_TOO_LARGE))
-                : Optional.empty();
+        return visit.stopStranger();
     }
 
     @RequestFilter
@@ -96,64 +76,25 @@ final class Entrance {
     Optional<HttpResponse<?>> check(HttpRequest<?> request, @Body byte @Nullable [] body) {
         Visit visit = visit(request).orElseThrow();
         visit.read(body == null ? new byte[0] : body);
-        if (isOpen(request)) {
+        if (visit.isOpen()) {
             return Optional.empty();
         }
-        if (reads(request)) {
+        if (visit.reads()) {
             return detours.stream()
                     .flatMap(detour -> detour.instead(visit).stream())
                     .findFirst()
                     .map(visit::go);
         }
-        boolean ours =
-                MessageDigest.isEqual(
-                        visit.csrf().getBytes(StandardCharsets.UTF_8),
-                        visit.field("csrf").getBytes(StandardCharsets.UTF_8));
-        return ours
-                ? Optional.empty()
-                : Optional.of(
-                        visit.problem(
-                                HttpStatus.FORBIDDEN,
-                                "Nothing was done",
-                                "This form is of another session.",
-                                "Go back, load the page again, and repeat it."));
+        return visit.stopWithoutToken();
     }
 
     @ResponseFilter
     @Order(0)
     void seal(HttpRequest<?> request, MutableHttpResponse<?> response) {
-        if (!reads(request)) {
-            visit(request)
-                    .filter(Visit::isSignedIn)
-                    .ifPresent(visit -> backstage.recent().forget(visit.asker()));
-        }
-        response.header("Content-Security-Policy", POLICY)
-                .header("X-Content-Type-Options", "nosniff")
-                .header("Referrer-Policy", "same-origin")
-                .header("Cross-Origin-Resource-Policy", "same-origin");
-        if (!response.getHeaders().contains("Cache-Control")) {
-            response.header("Cache-Control", "no-store");
-        }
-    }
-
-    private static boolean reads(HttpRequest<?> request) {
-        return request.getMethod() == HttpMethod.GET || request.getMethod() == HttpMethod.HEAD;
-    }
-
-    /** Browsers say where a request comes from; other programs have no cookie that a stranger could borrow. */
-    private static boolean isFromElsewhere(HttpRequest<?> request) {
-        String site = request.getHeaders().get("Sec-Fetch-Site");
-        if (site != null) {
-            return !site.equals("same-origin") && !site.equals("none");
-        }
-        String origin = request.getHeaders().get("Origin");
-        return origin != null && !origin.equals("https://" + request.getHeaders().get("Host"));
-    }
-
-    private static boolean isOpen(HttpRequest<?> request) {
-        return RouteAttributes.getRouteInfo(request)
-                .filter(route -> route.getAnnotationMetadata().hasAnnotation(Open.class))
-                .isPresent();
+        visit(request)
+                .filter(visit -> !visit.reads() && visit.isSignedIn())
+                .ifPresent(visit -> backstage.recent().forget(visit.asker()));
+        Exchange.seal(response);
     }
 
     /** Gives a controller's method its {@link Visit}. */

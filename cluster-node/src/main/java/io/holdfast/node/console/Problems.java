@@ -41,10 +41,18 @@ public class Problems {
 
     @Error(global = true)
     HttpResponse<?> thrown(HttpRequest<?> request, Throwable thrown) {
-        Visit visit = Entrance.visit(request).orElse(null);
-        if (visit == null) {
-            return HttpResponse.badRequest();
-        }
+        return Entrance.visit(request)
+                .<HttpResponse<?>>map(
+                        visit -> answer(visit, thrown, "node " + visit.place().node()))
+                .orElse(HttpResponse.badRequest());
+    }
+
+    /**
+     * The page for what was thrown.
+     *
+     * @param server whose log gets a bug: {@code node l1}
+     */
+    public static HttpResponse<?> answer(Exchange visit, Throwable thrown, String server) {
         for (Throwable cause : Throwables.getCausalChain(thrown)) {
             if (cause instanceof ApiException e) {
                 return visit.problem(
@@ -63,29 +71,33 @@ public class Problems {
                         "Go back and correct it.");
             }
             if (cause instanceof ConversionErrorException) {
-                return missing(request);
+                return notFound(visit);
             }
         }
         // Strangers write nothing into the log.
         (visit.isSignedIn() ? LOG.atError() : LOG.atDebug())
                 .setCause(thrown)
-                .log("Page {} has failed", request.getUri().getRawPath());
+                .log("Page {} has failed", visit.request().getUri().getRawPath());
         return visit.problem(
                 HttpStatus.INTERNAL_SERVER_ERROR,
                 "This page has failed",
                 "This is a bug in Holdfast. What you asked for may have been done.",
-                "The log of node " + visit.place().node() + " has the details.");
+                "The log of " + server + " has the details.");
     }
 
     @Error(global = true, status = HttpStatus.NOT_FOUND)
     HttpResponse<?> missing(HttpRequest<?> request) {
         return Entrance.visit(request)
-                .<HttpResponse<?>>map(visit ->
-                        visit.problem(
-                                HttpStatus.NOT_FOUND,
-                                "That is not here",
-                                "Nothing has the address " + request.getPath() + ".",
-                                "It may have been removed, or have expired."))
+                .<HttpResponse<?>>map(Problems::notFound)
                 .orElse(HttpResponse.badRequest());
+    }
+
+    /** The page for an address that nothing has. */
+    public static HttpResponse<?> notFound(Exchange visit) {
+        return visit.problem(
+                HttpStatus.NOT_FOUND,
+                "That is not here",
+                "Nothing has the address " + visit.request().getPath() + ".",
+                "It may have been removed, or have expired.");
     }
 }

@@ -13,6 +13,7 @@ import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StoreForecast;
 import io.holdfast.node.jobs.Protector;
 import io.holdfast.node.record.Catalogs;
+import io.holdfast.node.record.Owners;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.view.Needs.Fact;
@@ -166,11 +167,12 @@ public final class HistoryService implements HistoryApi {
     /** Whether the caller may see a client. Sums cannot be narrowed afterwards, so they are made of these alone. */
     public static boolean isVisible(ClusterState state, UUID client) {
         return Caller.current()
-                .map(Caller::rights)
-                .map(rights ->
-                        rights.may(Permission.VIEW)
+                .map(caller ->
+                        caller.rights().may(Permission.VIEW)
+                                || Owners.owns(state, caller, client)
                                 || state.resource(client)
-                                        .filter(r -> rights.may(Permission.VIEW, r.resource()))
+                                        .filter(r ->
+                                                caller.rights().may(Permission.VIEW, r.resource()))
                                         .isPresent())
                 .orElse(true);
     }

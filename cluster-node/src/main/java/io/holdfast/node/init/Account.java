@@ -125,6 +125,11 @@ public record Account(UUID id, String name, Map<String, String> fields) {
         return Pem.certificates(field(CHAIN));
     }
 
+    /** Whether it is a data owner's, who signs in at a portal and nowhere else. */
+    public boolean isOwner() {
+        return CertifiedRights.orNone(chain().getFirst()).isOwner();
+    }
+
     /** What opens it. */
     public Way way() {
         return Stream.of(Way.values())

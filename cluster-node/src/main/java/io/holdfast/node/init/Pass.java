@@ -34,6 +34,11 @@ public record Pass(UUID account, Seal secret) {
 
     /** Where its holder chooses a password, at the node whose REST API is there. */
     public String link(Endpoint rest) {
-        return console(rest) + "/login/first?pass=" + print();
+        return link(console(rest));
+    }
+
+    /** The same at the console or portal with this address. */
+    public String link(String door) {
+        return door + "/login/first?pass=" + print();
     }
 }

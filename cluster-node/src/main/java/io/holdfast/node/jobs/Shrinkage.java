@@ -3,6 +3,7 @@ package io.holdfast.node.jobs;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Sizes;
+import io.holdfast.node.record.Owners;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
@@ -96,9 +97,11 @@ record Shrinkage(String source, How how, long before, long now) {
         return found;
     }
 
-    /** Whether somebody has ordered it to say that everything is as it should be. */
+    /** Whether somebody has ordered it to say that everything is as it should be. A data owner is not asked that. */
     private static boolean isMeasure(JobRecord job) {
-        return job.level().equals("full") && !Scheduler.isOfSchedule(job.id(), job.client());
+        return job.level().equals("full")
+                && !Scheduler.isOfSchedule(job.id(), job.client())
+                && !Owners.haveAsked(job);
     }
 
     private static Optional<Shrinkage> ofOne(ClusterState state, JobRecord job, Outcome outcome) {

@@ -3,6 +3,7 @@ package io.holdfast.node.people;
 import io.holdfast.agent.join.Token;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.PeopleApi;
+import io.holdfast.node.api.PortalApi;
 import io.holdfast.node.init.Account;
 import io.holdfast.node.init.Seal;
 import io.holdfast.node.init.Wallet;
@@ -29,7 +30,13 @@ public final class OwnAccount {
     private final BiConsumer<Session, PeopleApi.AccountChange> writer;
 
     /** A second factor that does not count yet; {@code ticket} comes back with its first code. */
-    public record Draft(Factor factor, String ticket) {}
+    public record Draft(Factor factor, String ticket) {
+        /** What a page shows of it to a person of a cluster. */
+        public PortalApi.Draft shown(String cluster, String name) {
+            return new PortalApi.Draft(
+                    ticket, factor.uri(cluster, name), factor.secret(), factor.spares());
+        }
+    }
 
     /** @param writer calls {@link PeopleApi#changeOwnAccount} as the person of a session */
     public OwnAccount(SignIns signIns, BiConsumer<Session, PeopleApi.AccountChange> writer) {
@@ -46,11 +53,14 @@ public final class OwnAccount {
 
     private Session linked(String pass) throws Denied {
         signIns.requireRecord();
-        return sessions.claim(AccountView.Way.LINK, pass)
-                .flatMap(sessions::opened)
-                .orElseThrow(() ->
-                        new Denied(
-                                "This link was used, has ended, or is not whole. An administrator makes a new one: holdfast user set NAME --reset"));
+        Session session =
+                sessions.claim(AccountView.Way.LINK, pass)
+                        .flatMap(sessions::opened)
+                        .orElseThrow(() ->
+                                new Denied(
+                                        "This link was used, has ended, or is not whole. An administrator makes a new one: holdfast user set NAME --reset"));
+        signIns.requireRightDoor(session.account);
+        return session;
     }
 
     /** Chooses the first password, which ends the link. */

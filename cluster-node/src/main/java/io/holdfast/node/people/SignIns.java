@@ -26,11 +26,16 @@ public final class SignIns {
     private static final String LOG_IN = "log in";
     private static final String STRANGER = "stranger";
     private static final int LONGEST_NAME = 101;
+    private static final int FREE_AT_PORTAL = 20;
 
     final OpenSessions sessions;
     final Throttle throttle;
     private final Notes notes;
     private final Audit audit;
+    private final boolean atPortal;
+
+    /** At a portal, by name: the address is the portal's word, and a stolen one would name a new one each time. */
+    private final Tries names = new Tries(FREE_AT_PORTAL);
 
     /** By account: only who has its password can add to them. */
     private final Tries codes = new Tries(Throttle.FREE);
@@ -49,8 +54,14 @@ public final class SignIns {
     /** The password was right; {@code ticket} comes back with a code. */
     public record NeedsCode(String ticket) implements Step {}
 
-    /** Those of a node. */
+    /** Those of a node's console. */
     public SignIns(OpenSessions sessions, Audit audit) {
+        this(sessions, audit, false);
+    }
+
+    /** @param atPortal whether they let in data owners alone; else everybody but these */
+    SignIns(OpenSessions sessions, Audit audit, boolean atPortal) {
+        this.atPortal = atPortal;
         this.sessions = sessions;
         this.notes = sessions.notes;
         this.throttle = new Throttle(notes.clock());
@@ -68,17 +79,24 @@ public final class SignIns {
         String name =
                 com.google.common.base.Ascii.truncate(
                         typed.strip().toLowerCase(Locale.ROOT), LONGEST_NAME, "");
+        // A portal must not learn whether a password is an administrator's.
         Optional<Account> account =
-                sessions.register.account(name).filter(a -> a.way().hasPassword());
-        String source =
-                notes.read("browser of " + name, browser)
-                        .map(note -> note.word(0))
-                        .orElse(Throttle.source(from));
+                sessions.register
+                        .account(name)
+                        .filter(a -> a.way().hasPassword() && (!atPortal || a.isOwner()));
+        Optional<String> known =
+                notes.read("browser of " + name, browser).map(note -> note.word(0));
+        // Only names that somebody has: else made-up ones would push these out of the count.
+        boolean counted = atPortal && known.isEmpty() && account.isPresent();
         try {
+            if (counted) {
+                var _ = names.begin(name, notes.clock().instant());
+            }
             Seal opener =
-                    opener(source, name, account, password)
+                    opener(known.orElse(Throttle.source(from)), name, account, password)
                             .orElseThrow(() -> new Denied("Name and password do not match."));
             Account own = account.orElseThrow();
+            names.forget(name);
             return own.way() == Way.PASSWORD
                     ? admit(own, opener, "password")
                     : new NeedsCode(
@@ -155,7 +173,17 @@ public final class SignIns {
         return use.until().equals(Marks.NEVER);
     }
 
+    void requireRightDoor(Account account) throws Denied {
+        if (account.isOwner() != atPortal) {
+            throw new Denied(
+                    atPortal
+                            ? "The portal is for data owners alone."
+                            : "Data owners sign in at the portal, and not here.");
+        }
+    }
+
     In admit(Account account, Seal opener, String how) throws Denied {
+        requireRightDoor(account);
         if (sessions.spent.isFull(account)) {
             throw new Denied(
                     "This account has signed in and out here too often today. Sign in at another node.");

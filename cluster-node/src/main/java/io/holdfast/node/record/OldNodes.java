@@ -58,7 +58,16 @@ public final class OldNodes {
     /** The first release that knows all of a resource; empty when every one does. */
     private static Optional<Release> since(Resource resource) {
         return switch (resource.type()) {
-            case ACCOUNT, ALERT, APPROVAL, CONTACT, FOUR_EYES, INVITATION, SIGN_ON ->
+            case ACCOUNT,
+                    ALERT,
+                    APPROVAL,
+                    CONTACT,
+                    FOUR_EYES,
+                    INVITATION,
+                    OWNER,
+                    PORTAL,
+                    SIGN_ON,
+                    VERDICT ->
                     Optional.of(SECOND);
             case CLIENT ->
                     Optional.of(SECOND).filter(_ -> "true".equals(resource.info().get("snapshot")));

@@ -172,6 +172,21 @@ public enum Kind {
                     "retired",
                     Field.TRUTH,
                     "Backed up no more; its pieces can be restored until they expire.")),
+    /** Whose data it is. */
+    OWNER(
+            Resource.Type.OWNER,
+            "owners",
+            "Data owners: who sees, restores and certifies clients in the portal.",
+            "finance --person ada --person mert --test-folder /srv/restore-tests",
+            Field.optional(
+                    "person",
+                    "USER...",
+                    "A user of role data-owner who acts for all clients with this owner. May be repeated."),
+            Field.optional(
+                    "testFolder",
+                    "PATH",
+                    "Where on these clients restore tests and copies go. Without it there are none.")),
+
     /** Whom to call. */
     CONTACT(
             Resource.Type.CONTACT,

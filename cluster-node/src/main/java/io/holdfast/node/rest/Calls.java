@@ -2,6 +2,7 @@ package io.holdfast.node.rest;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.Glance;
 import io.holdfast.node.api.Origin;
 import io.micronaut.http.HttpRequest;
 import java.util.Optional;
@@ -15,8 +16,11 @@ final class Calls {
 
     /** Calls with the request's peer as the current caller. */
     static <T> T as(HttpRequest<?> request, Supplier<T> call) {
-        return ScopedValue.where(Caller.CURRENT, PeerFilter.caller(request))
-                .call(() -> origin(request).during(call));
+        Caller caller = PeerFilter.caller(request);
+        // What a portal reads, it reads for an open page.
+        boolean glances = caller.rights().isOwner() && caller.signed() == null;
+        return ScopedValue.where(Caller.CURRENT, caller)
+                .call(() -> origin(request).during(glances ? () -> Glance.at(call) : call));
     }
 
     /** From where a request came. */

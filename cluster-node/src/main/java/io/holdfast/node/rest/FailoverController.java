@@ -135,6 +135,7 @@ class FailoverController {
     }
 
     /** Which site acts, and how the other one stands. Asks nobody. */
+    @OwnersToo
     @Get("/sites/standing")
     StandingView standing(HttpRequest<?> request) {
         return Calls.as(request, api::standing);

@@ -26,6 +26,7 @@ class HistoryController {
     }
 
     /** How each client stands, and its outcomes day by day. */
+    @OwnersToo
     @Get("/history")
     HistoryView history(
             HttpRequest<?> request,
@@ -57,6 +58,7 @@ class HistoryController {
 
     /** How one job went, or goes. */
     @NodesToo("shows an operator what the leader has heard")
+    @OwnersToo
     @Get("/jobs/{id}/course")
     JobSearchApi.Course course(HttpRequest<?> request, String id) {
         UUID job = Calls.uuid("job", id);

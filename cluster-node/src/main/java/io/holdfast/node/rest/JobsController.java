@@ -29,6 +29,7 @@ class JobsController {
 
     /** Starts a backup; 202 with its job. */
     @NodesToo("starts what is due, when another leads by now")
+    @OwnersToo
     @Post("/backups")
     @Status(HttpStatus.ACCEPTED)
     JobView backup(HttpRequest<?> request, @Body Requests.Backup body) {
@@ -38,6 +39,7 @@ class JobsController {
     }
 
     /** Starts a restore; 202 with its job. */
+    @OwnersToo
     @Post("/restores")
     @Status(HttpStatus.ACCEPTED)
     JobView restore(HttpRequest<?> request, @Body Requests.Restore body) {
@@ -60,6 +62,7 @@ class JobsController {
 
     /** One job with its log. */
     @NodesToo("shows what the leader knows and each node heard")
+    @OwnersToo
     @Get("/jobs/{id}")
     JobView one(HttpRequest<?> request, String id) {
         UUID job = Calls.uuid("job", id);
@@ -67,6 +70,7 @@ class JobsController {
     }
 
     /** Asks a running job to stop. */
+    @OwnersToo
     @Post("/jobs/{id}/cancel")
     JobView cancel(HttpRequest<?> request, String id) {
         UUID job = Calls.uuid("job", id);

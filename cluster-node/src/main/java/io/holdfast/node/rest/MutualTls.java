@@ -17,7 +17,7 @@ import javax.net.ssl.SSLException;
 
 /**
  * The TLS of the server: the node's own key from memory, and clients of the same cluster whose
- * certificate is valid now. Only operators and nodes may shake hands: whoever has, may have the node
+ * certificate is valid now. Only operators, nodes and portals may shake hands: whoever has, may have the node
  * buffer a request before {@link PeerFilter} judges it.
  */
 @Singleton
@@ -45,7 +45,10 @@ final class MutualTls implements ServerSslBuilder {
                     SslContextBuilder.forServer(tls.keyManager())
                             .trustManager(
                                     tls.trustManager(
-                                            Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR),
+                                            Set.of(
+                                                    PeerIdentity.NODE,
+                                                    PeerIdentity.OPERATOR,
+                                                    PeerIdentity.PORTAL),
                                             alarms))
                             .clientAuth(ClientAuth.REQUIRE)
                             .protocols("TLSv1.3")

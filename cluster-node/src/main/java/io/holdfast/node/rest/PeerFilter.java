@@ -6,10 +6,13 @@ import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.PortalApi;
+import io.holdfast.node.client.Identity;
 import io.holdfast.node.client.SignedRequest;
 import io.holdfast.standard.Rights;
 import io.micronaut.core.annotation.Order;
 import io.micronaut.http.HttpHeaders;
+import io.micronaut.http.HttpMethod;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.annotation.Body;
 import io.micronaut.http.annotation.RequestFilter;
@@ -21,12 +24,14 @@ import java.net.URI;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Lets in operators, by the identity in their certificate, and nodes: with what an operator has signed,
- * or on their own behalf where the endpoint is for {@link NodesToo}. Remembers who asks.
+ * or on their own behalf where the endpoint is for {@link NodesToo}. A portal is let in to sign people in, and as the data
+ * owner whose session it shows where the endpoint is for {@link OwnersToo}. Remembers who asks.
  */
 @ServerFilter(ServerFilter.MATCH_ALL_PATTERN)
 final class PeerFilter {
@@ -39,9 +44,11 @@ final class PeerFilter {
     private final TlsMaterial tls;
 
     private final Alarms alarms;
+    private final Portals portals;
     private final Allowance allowance = new Allowance();
 
-    PeerFilter(SignatureCheck signatures, TlsMaterial tls, Alarms alarms) {
+    PeerFilter(SignatureCheck signatures, TlsMaterial tls, Alarms alarms, Portals portals) {
+        this.portals = portals;
         this.signatures = signatures;
         this.tls = tls;
         this.alarms = alarms;
@@ -130,6 +137,12 @@ final class PeerFilter {
     }
 
     private Caller admit(PeerIdentity peer, Rights rights, HttpRequest<?> request, byte[] body) {
+        if (peer.role().equals(PeerIdentity.PORTAL)) {
+            return throughPortal(peer, request, body);
+        }
+        if (isAtDesk(request)) {
+            throw new Forbidden(": only a portal signs data owners in", CONTEXT);
+        }
         boolean isNode = peer.role().equals(PeerIdentity.NODE);
         if (!isNode && !peer.role().equals(PeerIdentity.OPERATOR)) {
             throw new Forbidden(
@@ -167,14 +180,58 @@ final class PeerFilter {
         return caller;
     }
 
-    private static Optional<SignedRequest> signed(HttpRequest<?> request, byte[] body) {
+    /** What changes something is signed here, with the owner's key: from then on it is as any operator's request. */
+    private Caller throughPortal(PeerIdentity portal, HttpRequest<?> request, byte[] body) {
+        if (isAtDesk(request)) {
+            return new Caller(portal.role(), portal.id(), null);
+        }
+        if (RouteAttributes.getRouteInfo(request)
+                .filter(route -> route.getAnnotationMetadata().hasAnnotation(OwnersToo.class))
+                .isEmpty()) {
+            throw new Forbidden(
+                    ": portal "
+                            + portal.id()
+                            + " may not "
+                            + request.getMethodName()
+                            + " "
+                            + request.getPath(),
+                    CONTEXT);
+        }
+        Identity owner = portals.owner(session(request)).orElseThrow(Portals::noSession);
+        Caller caller =
+                Caller.operator(
+                        owner.id(),
+                        CertifiedRights.orNone(owner.chain().getFirst()),
+                        request.getRemoteAddress().getHostString());
+        return request.getMethod() == HttpMethod.GET
+                ? caller
+                : caller.with(signatures.sign(owner, request.getMethodName(), path(request), body));
+    }
+
+    private static boolean isAtDesk(HttpRequest<?> request) {
+        return RouteAttributes.getRouteInfo(request)
+                .filter(route -> route.getDeclaringType() == PortalController.class)
+                .isPresent();
+    }
+
+    /** The data owner's session that a portal shows; empty without one. */
+    static String session(HttpRequest<?> request) {
+        return Objects.requireNonNullElse(request.getHeaders().get(PortalApi.SESSION), "");
+    }
+
+    private static String path(HttpRequest<?> request) {
         URI uri = request.getUri();
-        String path =
-                uri.getRawQuery() == null
-                        ? uri.getRawPath()
-                        : uri.getRawPath() + "?" + uri.getRawQuery();
+        return uri.getRawQuery() == null
+                ? uri.getRawPath()
+                : uri.getRawPath() + "?" + uri.getRawQuery();
+    }
+
+    private static Optional<SignedRequest> signed(HttpRequest<?> request, byte[] body) {
         return SignedRequest.read(
-                request.getMethodName(), path, body, name -> request.getHeaders().get(name));
+                request.getMethodName(),
+                path(request),
+                body,
+                name -> request.getHeaders().get(name));
     }
 
     private Caller signer(PeerIdentity peer, SignedRequest request, String from) {

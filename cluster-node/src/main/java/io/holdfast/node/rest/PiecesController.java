@@ -27,6 +27,7 @@ class PiecesController {
 
     /** Data pieces, newest first. */
     @NodesToo("shows an operator what the leader knows")
+    @OwnersToo
     @Get
     List<PieceView> list(
             HttpRequest<?> request,
@@ -40,6 +41,7 @@ class PiecesController {
 
     /** One data piece. */
     @NodesToo("shows an operator what the leader knows")
+    @OwnersToo
     @Get("/{id}")
     PieceView one(HttpRequest<?> request, String id) {
         UUID piece = Calls.uuid("data piece", id);
@@ -56,6 +58,7 @@ class PiecesController {
 
     /** Entries of its tree, opened by an agent: servers have no keys. */
     @NodesToo("shows an operator what the leader knows")
+    @OwnersToo
     @Get("/{id}/entries")
     List<EntryView> entries(
             HttpRequest<?> request,

@@ -71,7 +71,12 @@ public final class RestServer implements AutoCloseable {
      * @throws IOException when the port is taken or the host is not an address of this machine
      */
     public static RestServer start(
-            NodeConfig config, TlsMaterial tls, NodeApi api, Alarms alarms, Audit audit)
+            NodeConfig config,
+            TlsMaterial tls,
+            NodeApi api,
+            Alarms alarms,
+            Audit audit,
+            Portals portals)
             throws IOException {
         return start(
                 Listening.host(config.listen().host()),
@@ -80,7 +85,8 @@ public final class RestServer implements AutoCloseable {
                 api,
                 alarms,
                 audit,
-                InstantSource.system());
+                InstantSource.system(),
+                portals);
     }
 
     /** Starts the server at a host and a port, 0 for any free one. */
@@ -106,6 +112,20 @@ public final class RestServer implements AutoCloseable {
             Audit audit,
             InstantSource clock)
             throws IOException {
+        return start(host, port, tls, api, alarms, audit, clock, Portals.NONE);
+    }
+
+    /** The same, and portals are served. */
+    static RestServer start(
+            String host,
+            int port,
+            TlsMaterial tls,
+            CoreApi api,
+            Alarms alarms,
+            Audit audit,
+            InstantSource clock,
+            Portals portals)
+            throws IOException {
         ApplicationContext context =
                 ApplicationContext.builder()
                         .deduceEnvironment(false)
@@ -115,6 +135,7 @@ public final class RestServer implements AutoCloseable {
                                 tls,
                                 alarms,
                                 audit,
+                                portals,
                                 new SignatureCheck(tls, clock))
                         .properties(
                                 Map.ofEntries(

@@ -2,7 +2,10 @@ package io.holdfast.node.rest;
 
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.node.client.Identity;
 import io.holdfast.node.client.SignedRequest;
+import io.holdfast.standard.Uuid7;
+import java.security.SecureRandom;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -30,6 +33,7 @@ final class SignatureCheck {
     private final TlsMaterial tls;
     private final X509TrustManager operators;
     private final InstantSource clock;
+    private final SecureRandom random = new SecureRandom();
     private final Map<UUID, String> contents =
             new LinkedHashMap<>() {
                 @Override
@@ -79,6 +83,12 @@ final class SignatureCheck {
             }
         }
         return signer;
+    }
+
+    /** Signs a request for a data owner whose session has brought the key here. */
+    SignedRequest sign(Identity owner, String method, String path, byte[] body) {
+        return SignedRequest.sign(
+                owner, method, path, body, clock.instant(), Uuid7.of(clock.millis(), random));
     }
 
     private void requireRecent(SignedRequest request, PeerIdentity signer) {

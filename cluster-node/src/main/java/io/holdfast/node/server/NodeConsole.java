@@ -55,17 +55,22 @@ final class NodeConsole implements RaftEvents, AutoCloseable {
         trouble = Optional.of(new Fact.Console(config.node(), true, why));
     }
 
+    /** Where a node's process reaches its own REST API. */
+    static Endpoint ownRest(NodeConfig config) throws IOException {
+        String host = Listening.host(config.listen().host());
+        return Endpoint.of(
+                InetAddress.getByName(host).isAnyLocalAddress() ? "127.0.0.1" : host,
+                config.listen().rest());
+    }
+
     private Optional<ConsoleServer> open(String cluster, TlsMaterial tls, Object... more) {
         Endpoint rest = config.listen().at(config.listen().rest());
         try {
             Endpoint bound = Endpoint.of(Listening.host(rest.host()), rest.requirePort());
-            Endpoint own =
-                    InetAddress.getByName(bound.host()).isAnyLocalAddress()
-                            ? Endpoint.of("127.0.0.1", rest.requirePort())
-                            : bound;
+
             List<Object> beans = new ArrayList<>(List.of(more));
             beans.add(changes);
-            beans.add(new Place(cluster, config.node(), config.site().word(), own));
+            beans.add(new Place(cluster, config.node(), config.site().word(), ownRest(config)));
             beans.add(
                     ConsoleCertificate.of(
                             config.file().resolveSibling("console"),

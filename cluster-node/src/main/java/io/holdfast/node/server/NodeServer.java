@@ -37,6 +37,7 @@ import io.holdfast.node.jobs.Scheduler;
 import io.holdfast.node.jobs.Successors;
 import io.holdfast.node.lifetime.Garbage;
 import io.holdfast.node.people.OpenSessions;
+import io.holdfast.node.people.PortalDesks;
 import io.holdfast.node.record.Acknowledgements;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.MbrFile;
@@ -45,6 +46,7 @@ import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.rehearsal.Rehearsals;
 import io.holdfast.node.rest.JoinDoor;
+import io.holdfast.node.rest.Portals;
 import io.holdfast.node.rest.RestServer;
 import io.holdfast.node.rest.TlsIdentity;
 import io.holdfast.node.service.AgentWatch;
@@ -59,8 +61,10 @@ import io.holdfast.node.service.JobSearch;
 import io.holdfast.node.service.LeaderView;
 import io.holdfast.node.service.Metrics;
 import io.holdfast.node.service.NodeService;
+import io.holdfast.node.service.OwnerService;
 import io.holdfast.node.service.PeopleService;
 import io.holdfast.node.service.Status;
+import io.holdfast.node.service.Verdicts;
 import io.holdfast.node.site.GroupWatch;
 import io.holdfast.node.site.NodeSiteHandler;
 import io.holdfast.node.site.PeerWatch;
@@ -462,6 +466,7 @@ final class NodeServer implements AutoCloseable {
                                                 garbage.facts().stream(),
                                                 FourEyes.facts(
                                                         log.state(), revocations, clock.instant()),
+                                                Verdicts.facts(log.state(), clock.instant()),
                                                 clerk.facts(),
                                                 agents.facts(),
                                                 console.facts(),
@@ -590,6 +595,7 @@ final class NodeServer implements AutoCloseable {
         parts.add(finder);
         PeopleService people = new PeopleService(api.serving(), log, tls, config.identity(), clock);
         parts.add(people);
+        parts.add(new OwnerService(api.serving(), log, api, tls, clock));
         parts.add(clerk.api());
         parts.add(
                 HistoryService.of(
@@ -600,8 +606,12 @@ final class NodeServer implements AutoCloseable {
         FourEyes eyes = new FourEyes(config.node(), whole, registrar, revocations, audit, clock);
         NodeApi gated =
                 Audited.around(Gate.before(eyes.api(), log::state, clock), audit, log::state);
-        own(RestServer.start(config, tls, gated, alarms, audit));
-        if (site != Site.WITNESS) {
+        if (site == Site.WITNESS) {
+            own(RestServer.start(config, tls, gated, alarms, audit, Portals.NONE));
+        } else {
+            OpenSessions open = own(new OpenSessions(config, tls, people, clock));
+            Portals portals = new PortalDesks(open, audit, whole, NodeConsole.ownRest(config));
+            own(RestServer.start(config, tls, gated, alarms, audit, portals));
             own(
                     JoinDoor.open(
                             config,
@@ -610,9 +620,8 @@ final class NodeServer implements AutoCloseable {
                                     Invitations.of(config, tls, api, alarms, clock),
                                     audit,
                                     log::state)));
-            Visitors sessions =
-                    new Visitors(own(new OpenSessions(config, tls, people, clock)), audit);
-            own(console).start(mbrFile.current().name(), tls, gated, sessions, clock);
+            own(console)
+                    .start(mbrFile.current().name(), tls, gated, new Visitors(open, audit), clock);
             events.to(console);
         }
         own(rehearsals);

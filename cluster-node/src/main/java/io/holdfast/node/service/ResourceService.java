@@ -98,7 +98,7 @@ final class ResourceService {
     }
 
     UUID delete(UUID id) {
-        requireNoPieces(id);
+        requireUnneeded(id);
         log.submit(new Command.DeleteResource(id, Command.ANY_VERSION));
         return id;
     }
@@ -118,6 +118,12 @@ final class ResourceService {
                         ApiException.Kind.USAGE,
                         "Refused: users and tokens have calls of their own",
                         "See: holdfast user --help");
+            }
+            if (resource.type() == Resource.Type.VERDICT) {
+                throw new ApiException(
+                        ApiException.Kind.USAGE,
+                        "Refused: verdicts are signed by data owners",
+                        "See: holdfast owner --help");
             }
             if (resource.type() == Resource.Type.SIGN_ON) {
                 var _ = SignOn.of(resource.info());
@@ -149,6 +155,16 @@ final class ResourceService {
                     ApiException.Kind.USAGE,
                     "Refused client " + client.name() + ": " + e.getMessage(),
                     "Correct the pattern");
+        }
+    }
+
+    private void requireUnneeded(UUID id) {
+        requireNoPieces(id);
+        if (Verdicts.isEvidence(log.state(), id)) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "Refused: a verdict stays as long as its client does",
+                    "Let an owner judge a new test");
         }
     }
 
@@ -244,7 +260,7 @@ final class ResourceService {
         for (UUID id : changes.delete()) {
             String what = names.getOrDefault(id, id.toString());
             try {
-                requireNoPieces(id);
+                requireUnneeded(id);
                 trial.take(what, new Command.DeleteResource(id, Command.ANY_VERSION), refused);
             } catch (ApiException e) {
                 refused.add(

@@ -23,6 +23,8 @@ document.addEventListener('click', async event => {
   } else if (hit('[data-copy]')) {
     await navigator.clipboard?.writeText(hit('.cli').querySelector('code').textContent);
     toast('Command copied');
+  } else if (hit('[data-print]')) {
+    print();
   } else if (hit('[data-menu]')) {
     const open = $('#nav').classList.toggle('open');
     hit('[data-menu]').setAttribute('aria-expanded', open);
@@ -64,7 +66,7 @@ document.addEventListener('keydown', event => {
     $('#palette').showModal();
   } else if (event.key === 'g') {
     went = Date.now();
-  } else if (Date.now() - went < 1000 && places[event.key]) {
+  } else if (Date.now() - went < 1000 && places[event.key] && $('#palette')) {
     location.href = places[event.key];
   }
 });

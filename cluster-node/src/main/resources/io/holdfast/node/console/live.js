@@ -30,7 +30,7 @@ function replace(part, fresh) {
   part.scrollTop = own;
   confirmations();
   focused()?.focus({preventScroll: true});
-  htmx.process(part);
+  window.htmx?.process(part);
   $$('[data-chart]', part).forEach(draw);
 }
 
@@ -68,7 +68,8 @@ function tick() {
     stream?.close();
     return;
   }
-  if (!stream || stream.readyState === EventSource.CLOSED && Date.now() - heard < 1000) {
+  // The portal has no events: its pages ask by the clock alone.
+  if (!$('.portal') && (!stream || stream.readyState === EventSource.CLOSED && Date.now() - heard < 1000)) {
     stream = new EventSource('/events');
     stream.onmessage = event => changed ||= event.data === 'changed';
   }

@@ -6,6 +6,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.standard.Resource;
@@ -20,12 +21,40 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** Makes every call of the API with every role, for everything and within a scope, and compares with {@code ROLES.md}. */
 class RightsTableTest {
+    /** As an owner must ask; for the other roles it makes no difference. */
+    private static final Map<String, Object> OWNERS =
+            Map.of(
+                    "startBackup",
+                    new Requests.Backup("www", null, "full", null),
+                    "startRestore",
+                    new Requests.Restore(
+                            FakeNodeApi.PIECE,
+                            "www",
+                            "/srv/tests/test-1",
+                            null,
+                            List.of(),
+                            null,
+                            false,
+                            false,
+                            null,
+                            null),
+                    "ls",
+                    new Requests.Listing(FakeNodeApi.PIECE, "", false, null, null),
+                    "job",
+                    FakeNodeApi.JOB,
+                    "jobCourse",
+                    FakeNodeApi.JOB,
+                    "restoreTest",
+                    FakeNodeApi.JOB);
+
     private final Scene scene = new Scene();
+    private final UUID asked = scene.ownersJob(0, () -> {});
 
     /** The call has passed the gate. */
     private static final class Passed extends RuntimeException {
@@ -85,6 +114,9 @@ class RightsTableTest {
     }
 
     private String cell(Apis.Call call, String role) {
+        if (role.equals("data-owner")) {
+            return ownersCell(call);
+        }
         boolean own = passes(call, role + ":group=web");
         boolean foreign = passes(call, role + ":group=daily");
         if (!passes(call, role)) {
@@ -92,6 +124,14 @@ class RightsTableTest {
             return "–";
         }
         return foreign ? "any" : own ? "own" : "yes";
+    }
+
+    /** The client is given to bob, and then to somebody else. */
+    private String ownersCell(Apis.Call call) {
+        scene.giveWwwTo("bob");
+        boolean own = passes(call, "data-owner");
+        scene.giveWwwTo("eve");
+        return passes(call, "data-owner") ? "any" : own ? "own" : "–";
     }
 
     private boolean passes(Apis.Call call, String rights) {
@@ -105,16 +145,21 @@ class RightsTableTest {
                     if (inner.name().equals(call.name()) && !inner.name().matches("piece|job")) {
                         throw new Passed();
                     }
-                    return inner.on(scene.fake);
+                    return inner.name().equals("job")
+                            ? scene.fake.job(FakeNodeApi.JOB)
+                            : inner.on(scene.fake);
                 });
         try {
-            ScopedValue.where(Caller.CURRENT, Caller.operator("bob", Rights.parse(rights), null))
+            ScopedValue.where(
+                            Caller.CURRENT,
+                            Caller.operator("bob", Rights.parse(rights), null)
+                                    .with(() -> FakeNodeApi.JOB))
                     .run(() -> call.on(Gate.before(behind, scene::state, () -> scene.now)));
             return true;
         } catch (Passed e) {
             return true;
         } catch (ApiException e) {
-            if (e.isForbidden()) {
+            if (e.isForbidden() || e.getMessage().startsWith("You have no such")) {
                 return false;
             }
             assertThat(e).as(call.name()).hasMessageContaining("No report of a return");
@@ -131,12 +176,15 @@ class RightsTableTest {
                             ? List.of()
                             : List.of(sample(name, many.getActualTypeArguments()[0]));
         }
+        if (OWNERS.containsKey(name)) {
+            return OWNERS.get(name);
+        }
         Class<?> plain = (Class<?>) type;
         return switch (plain.getSimpleName()) {
             case "ResourceView" -> scene.view("client", "www");
             case "UUID" ->
-                    name.matches("job|cancelJob")
-                            ? FakeNodeApi.JOB
+                    name.equals("cancelJob")
+                            ? asked
                             : name.matches("hold|ids") ? Scene.HOLD : Scene.WWW;
             case "String" -> "www";
             case "int" -> 1;

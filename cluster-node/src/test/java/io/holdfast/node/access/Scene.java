@@ -13,16 +13,23 @@ import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.client.SignedRequest;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.record.Owners;
+import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.rest.TlsIdentity;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.JobTotals;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.GroupResource;
+import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
+import io.holdfast.standard.Uuid7;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -96,6 +103,36 @@ final class Scene implements Registrar {
                         Map.of("via", "slack"),
                         Optional.empty(),
                         Map.of("sealed.00.l1", "c2VjcmV0")));
+    }
+
+    /** Makes finance the owner of www, with this one person. */
+    void giveWwwTo(String person) {
+        cluster.put(
+                new OwnerResource("finance", List.of(person), Optional.of("/srv/tests"))
+                        .toResource(new UUID(9, 3)));
+        cluster.set(WWW, Map.of("owner", "finance"));
+    }
+
+    /** A backup of www that an owner has asked for: it opens, and fails. */
+    UUID ownersJob(int number, Runnable meanwhile) {
+        UUID id = Owners.jobId(Uuid7.of(number, number, number), WWW);
+        RecordView record = cluster.lookup();
+        cluster.open(
+                JobPlanner.backup(record, record.client("www"), id, JobPlanner.pieceFor(id)),
+                "backup",
+                WWW,
+                "full");
+        meanwhile.run();
+        cluster.apply(
+                new Command.JobEnded(
+                        id,
+                        JobState.FAILED,
+                        Optional.empty(),
+                        Optional.empty(),
+                        JobTotals.NONE,
+                        "no",
+                        Optional.empty()));
+        return id;
     }
 
     private Object answer(Apis.Call call) {

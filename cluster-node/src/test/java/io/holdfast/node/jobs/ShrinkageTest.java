@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.jobs.Shrinkage.How;
+import io.holdfast.node.record.Owners;
+import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
@@ -13,6 +15,7 @@ import io.holdfast.replication.state.JobTotals;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.Uuid7;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +45,22 @@ class ShrinkageTest {
                 .containsExactly(new Shrinkage("/data", How.FILES, 200, 99));
         assertThat(next(5, "incremental", 100)).isEmpty();
         assertThat(next(6, "full", 0)).as("ordered by hand").isEmpty();
+    }
+
+    @Test
+    void aDataOwnersFullBackupDoesNotSayThatTheLossIsMeant() {
+        cluster.complete(cluster.backup(TestCluster.CRIT, 1), 200);
+        UUID id = Owners.jobId(Uuid7.of(2, 2, 2), TestCluster.CRIT);
+        RecordView record = cluster.lookup();
+        JobRecord job =
+                cluster.open(
+                        JobPlanner.backup(
+                                record, record.client("crit"), id, JobPlanner.pieceFor(id)),
+                        "backup",
+                        TestCluster.CRIT,
+                        "full");
+        assertThat(Shrinkage.of(cluster.state(), job, Outcome.getDefaultInstance()))
+                .containsExactly(new Shrinkage("/data", How.FILES, 200, 0));
     }
 
     @Test

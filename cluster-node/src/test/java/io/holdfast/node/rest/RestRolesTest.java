@@ -3,6 +3,8 @@ package io.holdfast.node.rest;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.RoleTable;
+import io.holdfast.node.api.PortalApi;
+import io.holdfast.node.client.Identity;
 import io.holdfast.node.client.SignedRequest;
 import io.holdfast.standard.Uuid7;
 import java.io.IOException;
@@ -33,6 +35,7 @@ class RestRolesTest {
             {"id":"%s","version":-1,"domain":"","category":"","name":"2026 d1","type":"%s",\
             "info":{},"optional":{}}\
             """;
+    private static final String SESSION = "olgas";
     private static final String PUT = "PUT /api/v1/resources/{id}";
 
     /** What is sent where one body is as good as another, and where it is not. */
@@ -58,7 +61,11 @@ class RestRolesTest {
                         "127.0.0.1",
                         0,
                         pki.of("node", "l1"),
-                        new FakeNodeApi("l1", "ACTIVE", true))) {
+                        new FakeNodeApi("l1", "ACTIVE", true),
+                        (_, _, _) -> {},
+                        (_, _) -> {},
+                        InstantSource.system(),
+                        portals())) {
             List<String> rows = new ArrayList<>(server.routes());
             BODIES.keySet().stream().filter(row -> !rows.contains(row)).forEach(rows::add);
             for (String row : rows) {
@@ -74,14 +81,34 @@ class RestRolesTest {
         table.assertPublished(call -> call.contains(" /") && !call.contains(" /join/"));
     }
 
-    private String cell(HttpClient client, int port, String row) throws Exception {
-        if (isLetIn(client, port, row, false)) {
-            return RoleTable.YES;
-        }
-        return isLetIn(client, port, row, true) ? "signed" : RoleTable.NO;
+    /** Knows one session, and lets nobody sign in. */
+    private Portals portals() {
+        Identity owner = new TlsIdentity(pki.operator("olga", "data-owner"));
+        return new Portals() {
+            @Override
+            public Optional<Identity> owner(String session) {
+                return Optional.of(owner).filter(_ -> session.equals(SESSION));
+            }
+
+            @Override
+            public PortalApi desk(String session) {
+                return Portals.NONE.desk(session);
+            }
+        };
     }
 
-    private boolean isLetIn(HttpClient client, int port, String row, boolean signed)
+    private String cell(HttpClient client, int port, String row) throws Exception {
+        if (isLetIn(client, port, row, false, "made-up")) {
+            return RoleTable.YES;
+        }
+        // Both at once first: most are let in with neither.
+        if (!isLetIn(client, port, row, true, SESSION)) {
+            return RoleTable.NO;
+        }
+        return isLetIn(client, port, row, true, "made-up") ? "signed" : "owner";
+    }
+
+    private boolean isLetIn(HttpClient client, int port, String row, boolean signed, String session)
             throws InterruptedException {
         String[] words = row.split(" ");
         String path = words[1].replaceAll("\\{[?&][^}]*}", "").replaceAll("\\{[^}]*}", ID);
@@ -89,6 +116,7 @@ class RestRolesTest {
         HttpRequest.Builder request =
                 HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + path))
                         .header("Content-Type", "application/json")
+                        .header(PortalApi.SESSION, session)
                         .method(words[0], HttpRequest.BodyPublishers.ofString(body));
         if (signed) {
             InstantSource clock = InstantSource.system();

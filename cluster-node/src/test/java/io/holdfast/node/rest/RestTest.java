@@ -339,13 +339,17 @@ class RestTest {
                 List.of(
                         PKI.of("agent", "x"),
                         PKI.of("storage", "x"),
-                        PKI.of("portal", "x"),
                         new TestPki(new UUID(8, 8)).of("operator", "eve"),
                         new TestPki(FakeNodeApi.CLUSTER).of("operator", "eve"),
                         PKI.expired("operator", "ada"))) {
             ApiException e = catchThrowableOfType(ApiException.class, client(stranger)::status);
             assertThat(e.kind()).as(e.getMessage()).isEqualTo(ApiException.Kind.UNAVAILABLE);
         }
+        assertThat(
+                        catchThrowableOfType(
+                                        ApiException.class, client(PKI.of("portal", "x"))::status)
+                                .isForbidden())
+                .isTrue();
         assertThat(NODE.asked).isEmpty();
     }
 

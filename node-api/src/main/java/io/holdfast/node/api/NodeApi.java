@@ -22,4 +22,5 @@ public interface NodeApi
                 AuditApi,
                 HistoryApi,
                 JobSearchApi,
+                OwnerApi,
                 PeopleApi {}

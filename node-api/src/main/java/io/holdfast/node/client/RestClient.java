@@ -8,6 +8,7 @@ import io.holdfast.node.api.ErrorView;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Origin;
+import io.holdfast.node.api.PortalApi;
 import io.holdfast.node.api.Route;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Uuid7;
@@ -49,8 +50,11 @@ public final class RestClient {
     private final Identity identity;
     private final Endpoint node;
     private final long answerBytes;
+    private final String session;
 
-    private RestClient(HttpClient http, Identity identity, Endpoint node, long answerBytes) {
+    private RestClient(
+            HttpClient http, Identity identity, Endpoint node, long answerBytes, String session) {
+        this.session = session;
         this.answerBytes = answerBytes;
         this.http = http;
         this.identity = identity;
@@ -65,12 +69,17 @@ public final class RestClient {
      * @param pool connects with this identity's certificate, and trusts the cluster's nodes alone
      */
     public static RestClient of(HttpClient pool, Identity identity, Endpoint node) {
-        return new RestClient(pool, identity, node, Long.MAX_VALUE);
+        return new RestClient(pool, identity, node, Long.MAX_VALUE, "");
     }
 
     /** The same, for which an answer of more bytes is as one that did not come. */
     public RestClient reading(long mostBytes) {
-        return new RestClient(http, identity, node, mostBytes);
+        return new RestClient(http, identity, node, mostBytes, session);
+    }
+
+    /** The same for a portal, which asks for the data owner whose session this is. */
+    public RestClient within(String ownersSession) {
+        return new RestClient(http, identity, node, answerBytes, ownersSession);
     }
 
     /** The node that is asked. */
@@ -80,11 +89,16 @@ public final class RestClient {
 
     /** Everything that the node can be asked, made of the {@link Route}s of its methods. */
     public NodeApi api() {
-        return (NodeApi)
+        return as(NodeApi.class);
+    }
+
+    /** The same of any interface whose methods have routes. */
+    public <T> T as(Class<T> api) {
+        return api.cast(
                 Proxy.newProxyInstance(
-                        NodeApi.class.getClassLoader(),
-                        new Class<?>[] {NodeApi.class},
-                        (_, method, args) -> call(method, args));
+                        api.getClassLoader(),
+                        new Class<?>[] {api},
+                        (_, method, args) -> call(method, args)));
     }
 
     private @Nullable Object call(Method method, Object @Nullable [] args) {
@@ -225,9 +239,11 @@ public final class RestClient {
     }
 
     private HttpRequest.Builder request(String path, Duration timeout) {
-        return HttpRequest.newBuilder(URI.create("https://" + node + API + path))
-                .timeout(timeout)
-                .header("Accept", "application/json");
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(URI.create("https://" + node + API + path))
+                        .timeout(timeout)
+                        .header("Accept", "application/json");
+        return session.isEmpty() ? request : request.header(PortalApi.SESSION, session);
     }
 
     private HttpResponse<String> send(HttpRequest request, boolean write) {

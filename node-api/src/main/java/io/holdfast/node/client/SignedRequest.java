@@ -214,6 +214,12 @@ public final class SignedRequest implements Caller.Signed {
         }
     }
 
+    /** The text that was signed, if that was for this cluster. */
+    public String text(UUID cluster) {
+        return new String(
+                text(cluster, method, path, body, time, operation), StandardCharsets.UTF_8);
+    }
+
     /** What it asks for, whenever it was signed: equal for a repetition. */
     public String content() {
         return method + " " + path + " " + sha256(body);

@@ -48,6 +48,7 @@ public record Roles(List<String> held) {
             case DR_OPERATOR -> "Takes over, restores, and finds the way home.";
             case SECURITY_OFFICER -> "Reads the audit log, approves and revokes; reads no file.";
             case ADMINISTRATOR -> "May do everything.";
+            case DATA_OWNER -> "Uses the portal, and not this console. Goes with no other role.";
         };
     }
 }

@@ -1,6 +1,7 @@
 package io.holdfast.node.console.people;
 
 import io.holdfast.node.api.AccountView;
+import io.holdfast.node.api.PortalApi;
 import io.holdfast.node.console.Pages;
 import io.holdfast.node.console.Visit;
 import io.holdfast.node.people.OwnAccount;
@@ -22,7 +23,12 @@ public class AccountPages {
     public record Own(AccountView.Way way, Instant until, long spares, String error) {}
 
     /** A second factor that is to be scanned; {@code error} may be empty. */
-    public record Scan(OwnAccount.Draft draft, QrCode code, String error) {
+    public record Scan(PortalApi.Draft draft, QrCode code, String error) {
+        /** With the code of a draft. */
+        public Scan(PortalApi.Draft draft, String error) {
+            this(draft, QrCode.encodeText(draft.uri(), QrCode.Ecc.MEDIUM), error);
+        }
+
         /** The dark squares, as a path of SVG. */
         public String path() {
             StringBuilder path = new StringBuilder();
@@ -93,15 +99,9 @@ public class AccountPages {
     }
 
     private MutableHttpResponse<?> scan(Visit visit, String error) {
-        OwnAccount.Draft draft = draft(visit);
         return visit.page(
                 "people/factor",
-                new Scan(
-                        draft,
-                        QrCode.encodeText(
-                                draft.factor().uri(visit.place().cluster(), visit.name()),
-                                QrCode.Ecc.MEDIUM),
-                        error));
+                new Scan(draft(visit).shown(visit.place().cluster(), visit.name()), error));
     }
 
     @Post("/account/factor")

@@ -5,6 +5,7 @@ import io.holdfast.node.api.Audit;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Origin;
 import io.holdfast.node.client.RestClient;
+import io.holdfast.node.console.Exchange;
 import io.holdfast.node.console.Person;
 import io.holdfast.node.console.Sessions;
 import io.holdfast.node.console.Visit;
@@ -70,7 +71,8 @@ public final class Visitors implements Sessions {
                                         from.during(() ->
                                                 signIns.token(
                                                         header.substring(BEARER.length()).strip())))
-                        : sessions.find(cookie(request, SESSION));
+                        : sessions.find(cookie(request, SESSION))
+                                .filter(s -> !s.rights().isOwner());
         return session.map(
                 s -> new Known(s, Caller.operator(s.name(), s.rights(), from.address())));
     }
@@ -86,12 +88,13 @@ public final class Visitors implements Sessions {
         return ((Known) visit.person()).session();
     }
 
-    static String cookie(HttpRequest<?> request, String name) {
+    /** The value of a cookie; empty without it. */
+    public static String cookie(HttpRequest<?> request, String name) {
         return request.getCookies().findCookie(name).map(Cookie::getValue).orElse("");
     }
 
     /** Lax, so that it comes along from a mail and from the provider; forms have their own proof. */
-    static Cookie cookie(String name, String value) {
+    public static Cookie cookie(String name, String value) {
         return Cookie.of(name, value).path("/").secure(true).httpOnly(true).sameSite(SameSite.Lax);
     }
 
@@ -132,7 +135,7 @@ public final class Visitors implements Sessions {
     }
 
     /** The new password of a form, which has it twice. */
-    static String chosen(Visit visit) throws Denied {
+    public static String chosen(Exchange visit) throws Denied {
         if (!visit.field("new").equals(visit.field("again"))) {
             throw new Denied("The two new passwords differ.");
         }

@@ -36,7 +36,7 @@ public record BrowseStep(
         @Nullable ApiException error) {
 
     /** Of backups, newest first: the first that has all its client's sources whole, or else the first. */
-    static Optional<PieceView> best(List<PieceView> backups) {
+    public static Optional<PieceView> best(List<PieceView> backups) {
         return backups.stream()
                 .filter(BrowseStep::isWhole)
                 .findFirst()

@@ -84,7 +84,7 @@ public record JobStep(
      * @param confirmed whether the cluster's name was typed
      * @throws ApiException USAGE when that is needed and missing
      */
-    RestorePlan agreed(boolean confirmed) {
+    public RestorePlan agreed(boolean confirmed) {
         if (replaces() && !confirmed) {
             throw new ApiException(
                     ApiException.Kind.USAGE,

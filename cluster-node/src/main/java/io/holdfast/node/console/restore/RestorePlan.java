@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record RestorePlan(Selection selection, String client, String target, Overwrite overwrite) {
     /** What a job does. The review shows this, and starts it: so it is the very thing that was tried, whoever made the link. */
-    static RestorePlan of(JobView job, PieceView piece) {
+    public static RestorePlan of(JobView job, PieceView piece) {
         Identifier output = output(job);
         return new RestorePlan(
                 Selection.of(piece, output),
@@ -36,7 +36,8 @@ public record RestorePlan(Selection selection, String client, String target, Ove
         return Selection.below(selection.piece().dataPiece(), selection.folder());
     }
 
-    Requests.Restore request(boolean dryRun, @Nullable UUID job, @Nullable String grant) {
+    /** What the cluster is asked for it. */
+    public Requests.Restore request(boolean dryRun, @Nullable UUID job, @Nullable String grant) {
         return new Requests.Restore(
                 selection.piece().piece(),
                 client,

@@ -1,0 +1,283 @@
+package io.holdfast.node.access;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.EntryView;
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.OwnerApi;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.record.Owners;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.OwnerResource;
+import io.holdfast.standard.Resource;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the {@link Gate} lets a data owner do: a few calls, about the clients that the record gives to that person. What is
+ * somebody else's is answered exactly as what is not there. For one call.
+ */
+final class OwnerRules {
+    /** Of one client within 24 hours. Where a policy counts backups, each new one ends an old one. */
+    static final int BACKUPS_A_DAY = 3;
+
+    /** The same of all jobs, however they end: the record keeps only so many. */
+    static final int JOBS_A_DAY = 60;
+
+    private static final int MOST_PIECES = 500;
+    private static final int MOST_DAYS = 366;
+    private static final Pattern COPY =
+            Pattern.compile("(" + OwnerApi.TEST + "|" + OwnerApi.COPY + ")[\\w-]{1,40}");
+
+    private final Caller caller;
+    private final ClusterState state;
+    private final NodeApi node;
+    private final Instant now;
+
+    OwnerRules(Caller caller, ClusterState state, NodeApi node, Instant now) {
+        this.caller = caller;
+        this.state = state;
+        this.node = node;
+        this.now = now;
+    }
+
+    /** Makes a call as far as an owner may. */
+    Object answer(Apis.Call call) {
+        return switch (call.name()) {
+            // They tell of no client, or are made of the caller's own alone.
+            case "standing", "systems", "changeOwnAccount" -> call.on(node);
+            case "clients" -> node.clients().stream().filter(client -> owns(client.id())).toList();
+            case "history" -> history(argument(call, HistoryApi.Period.class));
+            case "verdicts" -> node.verdicts(client(argument(call, String.class)).id().toString());
+            case "pieces" -> pieces(argument(call, Requests.PieceFilter.class));
+            case "piece" -> piece(argument(call, UUID.class));
+            case "ls" -> list(argument(call, Requests.Listing.class));
+            case "job" -> job(argument(call, UUID.class));
+            case "jobCourse", "restoreTest" -> {
+                var _ = job(argument(call, UUID.class));
+                yield call.on(node);
+            }
+            case "judge" -> {
+                var _ = job(argument(call, OwnerApi.Judgement.class).test().job());
+                yield call.on(node);
+            }
+            case "cancelJob" -> cancel(argument(call, UUID.class));
+            case "startBackup" -> backUp(argument(call, Requests.Backup.class));
+            case "startRestore" -> restore(argument(call, Requests.Restore.class));
+            default -> throw refusal("ask for " + call.route().replaceAll("\\?.*", ""));
+        };
+    }
+
+    private static <A> A argument(Apis.Call call, Class<A> type) {
+        return type.cast(Objects.requireNonNull(call.argument(), call.name()));
+    }
+
+    private boolean owns(@Nullable UUID client) {
+        return client != null && Owners.owns(state, caller, client);
+    }
+
+    private Resource client(@Nullable String nameOrId) {
+        String asked = Objects.toString(nameOrId, "");
+        return Stream.of(
+                        RecordView.uuid(asked).flatMap(state::resource),
+                        state.resource(Resource.Type.CLIENT, asked))
+                .flatMap(Optional::stream)
+                .map(VersionedResource::resource)
+                .filter(client -> owns(client.id()))
+                .findFirst()
+                .orElseThrow(() -> none("system"));
+    }
+
+    private PieceView piece(UUID id) {
+        return own("backup", () -> node.piece(id), PieceView::client);
+    }
+
+    private JobView job(UUID id) {
+        return own("job", () -> node.job(id), JobView::client);
+    }
+
+    private <T> T own(String what, Supplier<T> ask, Function<T, @Nullable UUID> client) {
+        T thing;
+        try {
+            thing = ask.get();
+        } catch (ApiException e) {
+            throw e.kind() == ApiException.Kind.NOT_FOUND ? none(what) : e;
+        }
+        if (!owns(client.apply(thing))) {
+            throw none(what);
+        }
+        return thing;
+    }
+
+    private HistoryView history(HistoryApi.Period period) {
+        require(
+                period.client() != null || period.days() <= MOST_DAYS,
+                "ask for more than a year of all systems at once");
+        return node.history(
+                period.client() == null
+                        ? period
+                        : new HistoryApi.Period(
+                                client(period.client()).id().toString(), period.days()));
+    }
+
+    private List<PieceView> pieces(Requests.PieceFilter filter) {
+        return node.pieces(
+                new Requests.PieceFilter(
+                        client(filter.client()).id().toString(),
+                        Math.min(filter.limit(), MOST_PIECES),
+                        false,
+                        filter.until()));
+    }
+
+    private List<EntryView> list(Requests.Listing listing) {
+        var _ = piece(listing.piece());
+        require(
+                !listing.recursive() && listing.via() == null && listing.grant() == null,
+                "list more than a folder at a time, by the system's own agent");
+        return node.ls(listing);
+    }
+
+    private JobView cancel(UUID id) {
+        var _ = job(id);
+        require(
+                state.job(id).filter(Owners::haveAsked).isPresent(),
+                "cancel what a schedule or the backup team has started");
+        return node.cancelJob(id);
+    }
+
+    private JobView backUp(Requests.Backup asked) {
+        Resource client = client(asked.client());
+        require(asked.source() == null && !asked.snapshot(), "choose what is backed up, or how");
+        var backup =
+                new Requests.Backup(
+                        client.id().toString(),
+                        null,
+                        asked.level(),
+                        newJob(client, "backup", asked.operation()));
+        Room.require(state, backup);
+        return node.startBackup(backup);
+    }
+
+    /** Agents write as root, so the folder is never the owner's choice: it is where the files were, or a new one in the test folder. */
+    private JobView restore(Requests.Restore asked) {
+        PieceView piece = piece(asked.piece());
+        Resource client = client(asked.targetClient());
+        require(
+                client.id().equals(piece.client()) && asked.grant() == null,
+                "restore one system's backup to another");
+        String folder =
+                Owners.of(state, client)
+                        .flatMap(OwnerResource::testFolder)
+                        .map(path -> path + "/")
+                        .orElse(null);
+        String target = asked.targetPath();
+        boolean isCopy =
+                folder != null
+                        && target.startsWith(folder)
+                        && COPY.matcher(target.substring(folder.length())).matches()
+                        && Objects.toString(asked.overwrite(), "refuse").equals("refuse");
+        require(
+                (isCopy || target.equals(piece.dataPiece()))
+                        && Objects.toString(asked.from(), "").isEmpty()
+                        && !asked.numericOwners(),
+                "restore to any place but where the files were, or a new folder in the test folder");
+        var restore =
+                new Requests.Restore(
+                        piece.piece(),
+                        client.id().toString(),
+                        target,
+                        null,
+                        asked.include(),
+                        asked.overwrite(),
+                        asked.dryRun(),
+                        false,
+                        newJob(client, "restore", asked.operation()),
+                        null);
+        Room.require(state, restore);
+        return node.startRestore(restore);
+    }
+
+    /** The id of a job for which the client has room. */
+    private UUID newJob(Resource client, String kind, @Nullable UUID chosen) {
+        require(chosen == null, "choose the id of a job");
+        UUID id =
+                Owners.jobId(
+                        Caller.operation()
+                                .orElseThrow(() -> refusal("start a job without a signature")),
+                        client.id());
+        List<JobRecord> others =
+                state.jobs().stream()
+                        .filter(job -> job.client().equals(client.id()) && !job.id().equals(id))
+                        .toList();
+        if (others.stream()
+                .anyMatch(job -> job.state() == JobState.OPEN && job.kind().equals(kind))) {
+            throw busy(
+                    "A " + kind + " of " + client.name() + " is running",
+                    "Wait until it has ended");
+        }
+        long since = now.minus(Duration.ofDays(1)).toEpochMilli() * 1000;
+        List<JobRecord> today =
+                others.stream()
+                        .filter(job -> job.openedMicros() > since && Owners.haveAsked(job))
+                        .toList();
+        if (kind.equals("backup")
+                && today.stream().filter(job -> job.row().isPresent()).count() >= BACKUPS_A_DAY) {
+            throw busy(
+                    client.name()
+                            + " was backed up "
+                            + BACKUPS_A_DAY
+                            + " times by its owners within a day",
+                    "For more, ask the backup team");
+        }
+        if (today.size() >= JOBS_A_DAY) {
+            throw busy(
+                    "The owners of "
+                            + client.name()
+                            + " have started "
+                            + JOBS_A_DAY
+                            + " jobs within a day",
+                    "For more, ask the backup team");
+        }
+        return id;
+    }
+
+    private void require(boolean allowed, String deed) {
+        if (!allowed) {
+            throw refusal(deed);
+        }
+    }
+
+    private static ApiException refusal(String deed) {
+        return ApiException.forbidden(
+                "Refused: a data owner may not " + deed, "Ask the backup team for it");
+    }
+
+    private static ApiException busy(String why, String next) {
+        return new ApiException(ApiException.Kind.REFUSED, why, next);
+    }
+
+    private static ApiException none(String what) {
+        return new ApiException(
+                ApiException.Kind.NOT_FOUND,
+                "You have no such " + what,
+                "If it should be yours, tell the backup team");
+    }
+}

@@ -1,0 +1,14 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.config.PortalConfig;
+import java.io.IOException;
+
+/** What {@code holdfast portal} runs. Found by {@link java.util.ServiceLoader}. */
+public interface PortalRunner {
+    /**
+     * Runs a portal until it is told to end.
+     *
+     * @throws IOException when it could not start: the message says what, to which thing, what next
+     */
+    void run(PortalConfig config) throws IOException, InterruptedException;
+}

@@ -1,0 +1,85 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.node.api.PortalApi;
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.annotation.Body;
+import io.micronaut.http.annotation.Controller;
+import io.micronaut.http.annotation.Get;
+import io.micronaut.http.annotation.Post;
+import io.micronaut.scheduling.TaskExecutors;
+import io.micronaut.scheduling.annotation.ExecuteOn;
+import io.swagger.v3.oas.annotations.Hidden;
+import java.util.function.Function;
+
+/** Signing in at a portal. {@link PeerFilter} lets nobody else in here, so it is no part of the API's description. */
+@Controller("/api/v1/portal")
+@ExecuteOn(TaskExecutors.BLOCKING)
+@Hidden
+class PortalController {
+
+    private final Portals portals;
+
+    PortalController(Portals portals) {
+        this.portals = portals;
+    }
+
+    private <T> T ask(HttpRequest<?> request, Function<PortalApi, T> call) {
+        return Calls.origin(request)
+                .during(() -> call.apply(portals.desk(PeerFilter.session(request))));
+    }
+
+    @Get("/node")
+    PortalApi.Greeting greet(HttpRequest<?> request) {
+        return ask(request, PortalApi::greet);
+    }
+
+    @Post("/password")
+    PortalApi.Entry password(HttpRequest<?> request, @Body PortalApi.Typed typed) {
+        return ask(request, desk -> desk.password(typed));
+    }
+
+    @Post("/code")
+    PortalApi.Entry code(HttpRequest<?> request, @Body PortalApi.Typed typed) {
+        return ask(request, desk -> desk.code(typed));
+    }
+
+    @Post("/link")
+    PortalApi.Invited invited(HttpRequest<?> request, @Body PortalApi.Typed typed) {
+        return ask(request, desk -> desk.invited(typed));
+    }
+
+    @Post("/first")
+    PortalApi.Entry choose(HttpRequest<?> request, @Body PortalApi.Typed typed) {
+        return ask(request, desk -> desk.choose(typed));
+    }
+
+    @Get("/self")
+    PortalApi.Self self(HttpRequest<?> request) {
+        return ask(request, PortalApi::self);
+    }
+
+    @Post("/self/out")
+    PortalApi.Self signOut(HttpRequest<?> request) {
+        return ask(request, PortalApi::signOut);
+    }
+
+    @Post("/self/password")
+    PortalApi.Entry changePassword(HttpRequest<?> request, @Body PortalApi.Typed typed) {
+        return ask(request, desk -> desk.changePassword(typed));
+    }
+
+    @Post("/self/draft")
+    PortalApi.Draft draft(HttpRequest<?> request, @Body PortalApi.Typed typed) {
+        return ask(request, desk -> desk.draft(typed));
+    }
+
+    @Post("/self/factor")
+    PortalApi.Entry addFactor(HttpRequest<?> request, @Body PortalApi.Typed typed) {
+        return ask(request, desk -> desk.addFactor(typed));
+    }
+
+    @Post("/self/factor/off")
+    PortalApi.Entry removeFactor(HttpRequest<?> request, @Body PortalApi.Typed typed) {
+        return ask(request, desk -> desk.removeFactor(typed));
+    }
+}

@@ -1,0 +1,217 @@
+package io.holdfast.node.service;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.google.common.cache.CacheBuilder;
+import io.holdfast.agent.pki.Credentials;
+import io.holdfast.agent.pki.Pem;
+import io.holdfast.agent.tls.CertifiedRights;
+import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.OwnerApi;
+import io.holdfast.node.client.ApiJson;
+import io.holdfast.node.client.SignedRequest;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.node.view.Needs;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Resource;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The verdicts in the record. Each is a resource that holds an owner's request as it was signed; what is shown of it is read
+ * from these very bytes. Its name is client, time of the test and job, so a client's verdicts stand together, oldest first.
+ * Thread-safe.
+ */
+public final class Verdicts {
+    static final String PATH = "/api/v1/owners/verdicts";
+
+    /** So many are kept of one client. The audit log has them all. */
+    static final int OF_A_CLIENT = 20;
+
+    /** So many are kept in all, beside the newest of each client: each takes about 3 kB of every node's memory. */
+    static final int OLDER = 4_000;
+
+    private static final Duration REMINDER = Duration.ofDays(14);
+    private static final String STATEMENT = "statement";
+    private static final String SATISFIED = "satisfied";
+
+    private final TlsMaterial tls;
+
+    /** By the resource itself, which is another one when it changes. */
+    private final Map<Resource, OwnerApi.Verdict> checked =
+            CacheBuilder.newBuilder().weakKeys().<Resource, OwnerApi.Verdict>build().asMap();
+
+    Verdicts(TlsMaterial tls) {
+        this.tls = tls;
+    }
+
+    /** For how long after its test a good verdict counts. */
+    static Duration life(ClientResource client) {
+        return Duration.ofDays(client.critical() ? 90 : 365);
+    }
+
+    /** When a good verdict on a test that began then ends. */
+    static Moment until(long beganMicros, ClientResource client) {
+        return Moment.of(beganMicros + life(client).toNanos() / 1000);
+    }
+
+    /** What the record keeps of a judgement. */
+    static Resource resource(OwnerApi.Judgement judgement, SignedRequest signed) {
+        OwnerApi.RestoreTest test = judgement.test();
+        Map<String, String> info = new HashMap<>(signed.headers());
+        info.put(STATEMENT, new String(signed.body(), StandardCharsets.UTF_8));
+        info.put(SATISFIED, Boolean.toString(judgement.satisfied()));
+        return new Resource(
+                test.job(),
+                "",
+                "",
+                name(test),
+                Resource.Type.VERDICT,
+                info,
+                Optional.empty(),
+                Map.of());
+    }
+
+    private static String name(OwnerApi.RestoreTest test) {
+        return String.format(
+                Locale.ROOT, "%s %018d %s", test.client(), test.began().micros(), test.job());
+    }
+
+    static long beganMicros(Resource verdict) {
+        return Long.parseLong(verdict.name().split(" ", 3)[1]);
+    }
+
+    /** By the id of their client; oldest first. */
+    static Map<String, List<Resource>> byClient(ClusterState state) {
+        return state.resources(Resource.Type.VERDICT).stream()
+                .map(VersionedResource::resource)
+                .collect(Collectors.groupingBy(Verdicts::client));
+    }
+
+    /** Whether a resource is a verdict on a client that is there. Who removed a no would bring back the yes before it. */
+    static boolean isEvidence(ClusterState state, UUID id) {
+        return state.resource(id)
+                .map(VersionedResource::resource)
+                .filter(resource -> resource.type() == Resource.Type.VERDICT)
+                .flatMap(verdict -> RecordView.uuid(client(verdict)))
+                .flatMap(state::resource)
+                .isPresent();
+    }
+
+    private static String client(Resource verdict) {
+        return verdict.name().split(" ", 2)[0];
+    }
+
+    /** Those that are too many. */
+    static List<Resource> surplus(ClusterState state) {
+        List<Resource> surplus = new ArrayList<>();
+        List<Resource> older = new ArrayList<>();
+        for (List<Resource> own : byClient(state).values()) {
+            int first = Math.max(0, own.size() - OF_A_CLIENT);
+            surplus.addAll(own.subList(0, first));
+            older.addAll(own.subList(first, own.size() - 1));
+        }
+        older.sort(Comparator.comparingLong(Verdicts::beganMicros));
+        surplus.addAll(older.subList(0, Math.max(0, older.size() - OLDER)));
+        return surplus;
+    }
+
+    /** Owners who are not satisfied, and good verdicts that end: for status and alerts. */
+    public static Stream<Needs.Fact> facts(ClusterState state, Instant now) {
+        long soon = now.plus(REMINDER).toEpochMilli() * 1000;
+        return byClient(state).entrySet().stream()
+                .sorted(Map.Entry.comparingByKey())
+                .flatMap(own ->
+                        RecordView.uuid(own.getKey())
+                                .flatMap(id -> RecordView.in(state).client(id))
+                                .map(RecordView.Client::view)
+                                .filter(client -> !client.retired())
+                                .flatMap(client -> fact(client, own.getValue().getLast(), soon))
+                                .stream());
+    }
+
+    private static Optional<Needs.Fact> fact(
+            ClientResource client, Resource newest, long soonMicros) {
+        if (!Boolean.parseBoolean(newest.info().get(SATISFIED))) {
+            return Optional.of(new Needs.Fact.NotCertified(client.name(), beganMicros(newest)));
+        }
+        long until = until(beganMicros(newest), client).micros();
+        return until < soonMicros
+                ? Optional.of(new Needs.Fact.TestDue(client.name(), until))
+                : Optional.empty();
+    }
+
+    /** What a resource says, and whether its signature proves that. */
+    OwnerApi.Verdict read(Resource verdict) {
+        return checked.computeIfAbsent(verdict, this::check);
+    }
+
+    private OwnerApi.Verdict check(Resource verdict) {
+        String statement = verdict.info().getOrDefault(STATEMENT, "");
+        try {
+            SignedRequest signed =
+                    SignedRequest.read(
+                                    "POST",
+                                    PATH,
+                                    statement.getBytes(StandardCharsets.UTF_8),
+                                    verdict.info()::get)
+                            .orElseThrow(() -> new CertificateException("it has no signature"));
+            var judgement = (OwnerApi.Judgement) ApiJson.read(statement, OwnerApi.Judgement.class);
+            return new OwnerApi.Verdict(
+                    judgement,
+                    PeerIdentity.from(signed.chain().getFirst()).id(),
+                    Moment.of(signed.time().toEpochMilli() * 1000),
+                    new OwnerApi.Proof(
+                            statement,
+                            signed.text(tls.identity().cluster()),
+                            verdict.info().getOrDefault(SignedRequest.SIGNATURE, ""),
+                            Pem.text(signed.chain())),
+                    flaw(verdict, judgement, signed));
+        } catch (CertificateException | JsonProcessingException | FormatException e) {
+            throw new ApiException(
+                    ApiException.Kind.FAILED,
+                    "Verdict " + verdict.id() + " in the record cannot be read: " + e.getMessage(),
+                    "No honest node writes such a one. Tell an administrator");
+        }
+    }
+
+    /** Certificates are judged as of the signature: who has left since was an owner then. */
+    private @Nullable String flaw(
+            Resource verdict, OwnerApi.Judgement judgement, SignedRequest signed) {
+        try {
+            var _ =
+                    TlsMaterial.of(
+                                    new Credentials(tls.root(), tls.chain(), tls.key()),
+                                    InstantSource.fixed(signed.time()))
+                            .signer(signed.chain(), PeerIdentity.OPERATOR);
+        } catch (CertificateException e) {
+            return "This cluster has not given its signer that certificate";
+        }
+        if (!CertifiedRights.orNone(signed.chain().getFirst()).isOwner()) {
+            return "Its signer is no data owner";
+        }
+        return signed.isSignedFor(tls.identity().cluster())
+                        && verdict.name().equals(name(judgement.test()))
+                ? null
+                : "It is not what was signed";
+    }
+}

@@ -1,0 +1,168 @@
+package io.holdfast.node.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.ErrorView;
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.jobs.Scheduler;
+import io.holdfast.node.record.Owners;
+import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.rest.FakeNodeApi;
+import io.holdfast.standard.Rights;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.assertj.core.api.Assertions;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+
+/** What the gate lets a data owner do. {@link RightsTableTest} makes every call for an own client, and for a foreign one. */
+class OwnerRulesTest {
+    private static final UUID PIECE = FakeNodeApi.PIECE;
+    private static final UUID NOTHING = new UUID(4, 4);
+
+    private final Scene scene = new Scene();
+    private final NodeApi bob = scene.person("bob", "data-owner");
+
+    OwnerRulesTest() {
+        scene.giveWwwTo("bob");
+    }
+
+    @Test
+    void whatIsForeignIsAnsweredAsWhatIsNotThere() {
+        NodeApi eve = scene.person("eve", "data-owner");
+        assertThat(said(() -> eve.job(FakeNodeApi.JOB))).isEqualTo(said(() -> eve.job(NOTHING)));
+        for (Function<String, Object> call :
+                List.<Function<String, Object>>of(
+                        eve::verdicts,
+                        client -> eve.history(new HistoryApi.Period(client, 1)),
+                        client -> eve.pieces(new Requests.PieceFilter(client, 1)),
+                        client ->
+                                eve.startBackup(new Requests.Backup(client, null, "full", null)))) {
+            assertThat(
+                            Stream.of(
+                                            "www",
+                                            Scene.WWW.toString(),
+                                            "crit",
+                                            "nobody",
+                                            NOTHING.toString(),
+                                            "finance")
+                                    .map(client -> said(() -> call.apply(client)))
+                                    .distinct())
+                    .hasSize(1);
+        }
+        assertThat(said(() -> bob.pieces(new Requests.PieceFilter(null, 1))).kind())
+                .isEqualTo(ApiException.Kind.NOT_FOUND);
+        assertThat(eve.clients()).isEmpty();
+        assertThat(scene.reached).isEmpty();
+    }
+
+    private static ErrorView said(ThrowingCallable call) {
+        return Assertions.catchThrowableOfType(ApiException.class, call).view();
+    }
+
+    @Test
+    void beingListedGivesNothingToAnotherRole() {
+        assertThat(
+                        Owners.owns(
+                                scene.state(),
+                                Caller.operator("bob", Rights.parse("viewer:group=daily"), null),
+                                Scene.WWW))
+                .isFalse();
+        for (String mixed : List.of("data-owner,viewer", "data-owner:group=web")) {
+            assertThatThrownBy(() -> Rights.parse(mixed)).hasMessageContaining("data-owner alone");
+        }
+        assertThat(Rights.parse("dr-operator").covers(Rights.parse("data-owner"))).isFalse();
+    }
+
+    @Test
+    void aRestoreGoesWhereTheFilesWereOrIntoTheTestFolder() {
+        String origin = bob.piece(PIECE).dataPiece();
+        for (String target :
+                List.of(
+                        "/etc/cron.d",
+                        "/srv/tests",
+                        "/srv/tests/x",
+                        "/srv/tests/test-1/../../../etc",
+                        "/srv/tests/test-1/link",
+                        "/srv/tests2/test-1",
+                        origin + "/link",
+                        origin + "/..")) {
+            scene.assertForbidden(
+                    () -> bob.startRestore(restore("www", target, null, null)), "any place but");
+        }
+        scene.assertForbidden(
+                () -> bob.startRestore(restore("www", "/srv/tests/test-1", null, "always")),
+                "any place but");
+        scene.assertForbidden(
+                () -> bob.startRestore(restore("www", origin, "home/bob", "always")),
+                "any place but");
+        scene.cluster.set(TestCluster.CRIT, Map.of("owner", "finance"));
+        scene.assertForbidden(
+                () -> bob.startRestore(restore("crit", origin, null, null)), "to another");
+
+        bob.startRestore(restore("www", origin, null, "always"));
+        bob.startRestore(restore("www", "/srv/tests/copy-1", null, null));
+        assertThat(scene.reached).containsExactly("startRestore by bob", "startRestore by bob");
+    }
+
+    private static Requests.Restore restore(
+            String client, String target, String from, String overwrite) {
+        return new Requests.Restore(
+                PIECE, client, target, from, List.of(), overwrite, false, false, null, null);
+    }
+
+    @Test
+    void anOwnerChoosesNeitherSourceNorIdNorAgent() {
+        scene.assertForbidden(
+                () -> bob.startBackup(new Requests.Backup("www", "/etc", "full", null)),
+                "what is backed up");
+        scene.assertForbidden(
+                () ->
+                        bob.startBackup(
+                                new Requests.Backup(
+                                        "www", null, "full", Scheduler.jobId(TestCluster.CRIT, 1))),
+                "id of a job");
+        scene.assertForbidden(
+                () -> bob.ls(new Requests.Listing(PIECE, "", false, "crit", null)), "own agent");
+        scene.assertForbidden(
+                () -> bob.ls(new Requests.Listing(PIECE, "", true, null, null)),
+                "a folder at a time");
+        scene.assertForbidden(
+                () -> bob.cancelJob(FakeNodeApi.JOB), "a schedule or the backup team");
+    }
+
+    @Test
+    void ownersStartOneBackupAtATimeAndFewJobsADay() {
+        scene.now = Instant.ofEpochMilli(scene.cluster.now() / 1000);
+        ThrowingCallable backUp =
+                () -> bob.startBackup(new Requests.Backup("www", null, "full", null));
+        for (int i = 0; i < OwnerRules.JOBS_A_DAY; i++) {
+            scene.ownersJob(i, () -> assertThatThrownBy(backUp).hasMessageContaining("is running"));
+        }
+        assertThatThrownBy(backUp).hasMessageContaining("60 jobs within a day");
+        scene.now = scene.now.plus(Duration.ofHours(25));
+        Assertions.assertThatCode(backUp).doesNotThrowAnyException();
+    }
+
+    @Test
+    void onlyAnAdministratorGivesAClientToAnOwnerOrTakesItAway() {
+        NodeApi operator = scene.person("olga", "backup-operator");
+        scene.assertForbidden(
+                () -> operator.putResource(scene.view("client", "crit").with("owner", "finance")),
+                "in the portal");
+        scene.assertForbidden(
+                () -> operator.putResource(scene.view("client", "www").with("owner", "nobody")),
+                "in the portal");
+        operator.putResource(scene.view("client", "crit").with("owner", "a mere label"));
+    }
+}
