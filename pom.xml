@@ -18,6 +18,7 @@
     <module>replication</module>
     <module>catalog-replica</module>
     <module>cluster-node</module>
+    <module>owner-portal</module>
     <module>chaos-tests</module>
   </modules>
 
@@ -29,6 +30,9 @@
     <excludedGroups>slow</excludedGroups>
     <skipITs>true</skipITs>
     <micronaut.version>4.10.17</micronaut.version>
+    <!-- Annotation processors are not versioned by the BOM: this is the platform's own. -->
+    <micronaut.core.version>4.10.26</micronaut.core.version>
+    <jte.version>3.2.5</jte.version>
     <ratis.version>3.3.0</ratis.version>
     <ratis.thirdparty.version>1.1.0</ratis.thirdparty.version>
     <grpc.version>1.85.1</grpc.version>
@@ -115,6 +119,7 @@
       <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>catalog-replica</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>cluster-node</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>owner-portal</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
       <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${zstd.version}</version></dependency>
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcprov-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>

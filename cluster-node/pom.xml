@@ -10,10 +10,8 @@
   <description>The server program and the holdfast command: wiring, jobs, scheduler, REST</description>
 
   <properties>
-    <!-- Annotation processors are not versioned by the BOM: these two are the platform's own. -->
-    <micronaut.core.version>4.10.26</micronaut.core.version>
+    <!-- Annotation processors are not versioned by the BOM: this is the platform's own. -->
     <micronaut.openapi.version>6.20.0</micronaut.openapi.version>
-    <jte.version>3.2.5</jte.version>
   </properties>
 
   <dependencies>

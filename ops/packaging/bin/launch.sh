@@ -1,5 +1,7 @@
 # shellcheck shell=sh disable=SC2154 # $home is the caller's
 # launch KIND CLASS ARGUMENT...: becomes the JVM of an installed program, with the options and the AOT cache of its kind.
+# $more names a jar that goes behind all others.
+more=
 launch() {
     kind=$1
     shift
@@ -17,5 +19,5 @@ launch() {
     exec "$home/runtime/bin/java" -Xlog:disable "@$home/lib/$kind.options" "-Dholdfast.home=$home" \
         -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching ${cache:+"-XX:AOTCache=$cache"} \
         "-Djava.library.path=$home/lib/native" "-Dorg.sqlite.lib.path=$home/lib/native" \
-        ${HOLDFAST_JAVA_OPTS:-} -cp "$classpath" "$@"
+        ${HOLDFAST_JAVA_OPTS:-} -cp "$classpath${more:+:$more}" "$@"
 }

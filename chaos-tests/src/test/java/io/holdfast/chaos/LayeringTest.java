@@ -35,21 +35,24 @@ class LayeringTest {
     /** What each module may use of the others: only what is below it, never beside or above. */
     private static final Map<String, Set<String>> FLOORS =
             Map.of(
-                    "standard", Set.of(),
-                    "chunk", Set.of("standard"),
-                    "objectstore", Set.of("standard", "chunk"),
-                    "modeswitch", Set.of("standard"),
-                    "agent", Set.of("standard", "chunk"),
-                    "replication", Set.of("standard", "chunk", "modeswitch", "agent"),
-                    "catalog", Set.of("standard", "chunk", "modeswitch", "agent"),
+                    "standard",
+                    Set.of(),
+                    "chunk",
+                    Set.of("standard"),
+                    "objectstore",
+                    Set.of("standard", "chunk"),
+                    "modeswitch",
+                    Set.of("standard"),
+                    "agent",
+                    Set.of("standard", "chunk"),
+                    "replication",
+                    Set.of("standard", "chunk", "modeswitch", "agent"),
+                    "catalog",
+                    Set.of("standard", "chunk", "modeswitch", "agent"),
                     "node",
-                            Set.of(
-                                    "standard",
-                                    "chunk",
-                                    "modeswitch",
-                                    "agent",
-                                    "replication",
-                                    "catalog"));
+                    Set.of("standard", "chunk", "modeswitch", "agent", "replication", "catalog"),
+                    "portal",
+                    Set.of("standard", "agent", "node"));
 
     /** The rooms of the server, in order: each uses only those before it. */
     private static final List<String> ROOMS =
@@ -126,7 +129,8 @@ class LayeringTest {
                 "agent",
                 "replication",
                 "catalog",
-                "node"
+                "node",
+                "portal"
             })
     void aModuleUsesOnlyTheFloorsBelow(String module) {
         String[] allowed =
@@ -229,6 +233,20 @@ class LayeringTest {
                     .because("whoever only asks a node must not need the jars of a server")
                     .check(product);
         }
+    }
+
+    @Test
+    void thePortalOpensNoAccountAndKeepsNothing() {
+        noClasses()
+                .that()
+                .resideInAPackage(in("portal"))
+                .should()
+                .dependOnClassesThat(
+                        resideInAnyPackage(in("node.init"), in("node.people"), "java.nio.file..")
+                                .and(not(JavaClass.Predicates.simpleName("Denied")))
+                                .and(not(JavaClass.Predicates.simpleName("Path"))))
+                .because("a stolen portal is nobody, and a lost one has lost nothing")
+                .check(product);
     }
 
     @Test

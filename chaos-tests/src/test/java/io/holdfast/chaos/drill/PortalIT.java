@@ -1,0 +1,475 @@
+package io.holdfast.chaos.drill;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.common.io.BaseEncoding;
+import com.microsoft.playwright.APIResponse;
+import com.microsoft.playwright.PlaywrightException;
+import com.microsoft.playwright.options.RequestOptions;
+import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.OwnerApi;
+import io.holdfast.node.api.PortalApi;
+import io.holdfast.node.client.ApiJson;
+import io.holdfast.node.client.RestClient;
+import io.holdfast.node.rest.TlsIdentity;
+import io.holdfast.standard.Endpoint;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.Signature;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Stream;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+
+/** A data owner's days in a real {@link Chromium}, at a portal that the {@code holdfast} script has started; and what its thief gains. */
+class PortalIT {
+    private static final String HOST = "127.67.3.1";
+    private static final String PORTAL = "https://" + HOST + ":8686";
+    private static final String PASSWORD = ConsoleWalk.PASSWORD;
+    private static final String FILE = "payroll " + ConsoleWalk.MARKUP;
+
+    private SmallCluster cluster;
+    private Chromium browser;
+    private Path tests;
+    private String system;
+
+    @Test
+    void anOwnerBacksUpRestoresCertifiesAndLosesASite() throws Exception {
+        try (var _ = browser = new Chromium();
+                var _ = cluster = new SmallCluster(67)) {
+            try {
+                begin();
+                backUp();
+                restore();
+                certify();
+                steal();
+                secondFactor();
+                loseLocal();
+                assertThat(browser.faults).isEmpty();
+            } catch (AssertionError | RuntimeException e) {
+                cluster.processes
+                        .names()
+                        .forEach(name ->
+                                cluster.processes.tail(name, 60).forEach(System.out::println));
+                System.out.println("Faults so far: " + browser.faults);
+                throw e;
+            }
+        }
+    }
+
+    /** A word with {@code @} before it is a file of this test. */
+    private String holdfast(int exit, String command) {
+        return cluster.says(exit, command.replace(" @", " " + cluster.folder + "/").split(" "));
+    }
+
+    private JsonNode json(String command) throws IOException {
+        return new ObjectMapper().readTree(holdfast(0, command + " --json"));
+    }
+
+    private void startPortal() throws Exception {
+        cluster.processes.start(
+                "portal",
+                List.of(
+                        "env",
+                        "HOLDFAST_NO_BUILD=1",
+                        "JAVA_HOME=" + System.getProperty("java.home"),
+                        "HOLDFAST_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Djava.io.tmpdir="
+                                + cluster.folder,
+                        Path.of(System.getProperty("holdfast.home"), "holdfast").toString(),
+                        "portal",
+                        "--config",
+                        "portal/portal.yml"),
+                cluster.folder);
+        cluster.await(this::isServed, served -> served);
+    }
+
+    private boolean isServed() {
+        try {
+            return browser.page.request().get(PORTAL + "/assets/logo.svg").ok();
+        } catch (PlaywrightException e) {
+            return false;
+        }
+    }
+
+    private void begin() throws Exception {
+        tests = Files.createDirectory(cluster.folder.resolve("tests"));
+        Files.writeString(cluster.source.resolve(FILE), "of November");
+        Files.writeString(cluster.folder.resolve("password"), PASSWORD);
+        holdfast(
+                2,
+                "portal add main --address "
+                        + cluster.local(44)
+                        + " --folder @portal --passphrase-file @passphrase");
+        holdfast(
+                0,
+                "portal add main --address "
+                        + HOST
+                        + " --folder @portal --passphrase-file @passphrase");
+        holdfast(2, "user add ada --role data-owner,viewer --passphrase-file @passphrase");
+        String link =
+                json("user add ada --role data-owner --passphrase-file @passphrase")
+                        .findValue("link")
+                        .asText();
+        holdfast(
+                0,
+                "user add eve --role data-owner --password-file @password --passphrase-file @passphrase");
+        holdfast(2, "user set eve --role administrator --passphrase-file @passphrase");
+        holdfast(
+                0,
+                "user add root --role administrator --password-file @password --passphrase-file @passphrase");
+        holdfast(0, "owner add finance --person ada --test-folder @tests");
+        assertThat(holdfast(0, "owner systems --orphaned")).contains("crit", "ORPHANED");
+        startPortal();
+
+        browser.open(link);
+        browser.look("portal-first-password");
+        browser.type("New password", PASSWORD);
+        browser.type("Once more", PASSWORD);
+        browser.press("Set it");
+        browser.await("No system is yours yet");
+        browser.look("portal-empty");
+
+        holdfast(0, "client set crit --owner finance");
+        assertThat(json("owner systems --orphaned")).isEmpty();
+        system = json("owner systems").get(0).get("id").asText();
+        browser.await("crit needs attention");
+        browser.look("portal-no-backup");
+    }
+
+    private void backUp() throws Exception {
+        Path away = Files.move(cluster.source, cluster.folder.resolve("away"));
+        browser.press("Back up now");
+        browser.await("Backup of crit failed");
+        assertThat(main()).contains("Mount what should be there");
+        browser.look("portal-failed");
+
+        Files.move(away, cluster.source);
+        browser.press("Fixed, run again");
+        browser.await("is safe at both sites");
+        browser.look("portal-backed-up");
+        browser.press("To my data");
+        browser.await("Your data is protected");
+        browser.look("portal-data");
+    }
+
+    private String main() {
+        return browser.page.locator("main").innerText();
+    }
+
+    private void restore() throws IOException {
+        Files.writeString(cluster.source.resolve(FILE), "spoilt");
+        Path other = Files.writeString(cluster.source.resolve("d1/file 1"), "newer");
+        browser.press("Restore");
+        browser.field("payroll").check();
+        browser.field("Where it was, over").check();
+        browser.look("portal-browse");
+        browser.press("Continue");
+        browser.await("This would overwrite 1 file");
+        browser.look("portal-review");
+        assertThat(cluster.source.resolve(FILE)).hasContent("spoilt");
+        browser.field("Overwrite them").check();
+        browser.press("Restore 1 file");
+        browser.await("Restored 1 file");
+        browser.look("portal-restored");
+        assertThat(cluster.source.resolve(FILE)).hasContent("of November");
+        assertThat(other).hasContent("newer");
+
+        browser.open("/systems/" + system + "/restore");
+        browser.press("d1");
+        browser.press("Continue");
+        browser.await("Ready to restore");
+        browser.press("Restore");
+        browser.await("Restored");
+        assertThat(newest("copy-").resolve("d1/file 1")).hasSize(1317);
+        assertThat(newest("copy-").resolve("d2")).doesNotExist();
+    }
+
+    private Path newest(String kind) throws IOException {
+        try (Stream<Path> all = Files.list(tests)) {
+            return all.filter(path -> path.getFileName().toString().startsWith(kind))
+                    .max(Comparator.naturalOrder())
+                    .orElseThrow();
+        }
+    }
+
+    private void runTest() throws IOException {
+        browser.open("/tests");
+        browser.press("Test ");
+        browser.press("Continue");
+        browser.await("Ready to test crit");
+        browser.press("Start the test");
+        browser.await("Is it good enough");
+        assertThat(newest("test-").resolve(FILE)).hasContent("of November");
+    }
+
+    private void certify() throws Exception {
+        runTest();
+        browser.look("portal-decide");
+        browser.type("Comment", "The rights are wrong " + ConsoleWalk.MARKUP);
+        browser.press("No, something is wrong");
+        browser.await("crit is not certified");
+        assertThat(holdfast(5, "status")).contains("The owner of client crit is not satisfied");
+
+        runTest();
+        browser.press("Yes, I am satisfied");
+        browser.await("crit is certified");
+        browser.look("portal-certified");
+        assertThat(cluster.holdfast.status().needs())
+                .noneMatch(need -> need.kind().equals("not-certified"));
+
+        // The auditor's question: one click shows it, the second one hands it over.
+        browser.open("/");
+        browser.look("portal");
+        browser.press("Evidence");
+        browser.await("crit is certified: ada tested it on");
+        assertThat(main())
+                .contains(
+                        "Can be restored",
+                        "both sites",
+                        "signed by ada",
+                        "201 files",
+                        "The rights are wrong");
+        browser.look("portal-evidence");
+        Path export = browser.page.waitForDownload(() -> browser.control("Export").click()).path();
+        prove(new ObjectMapper().readTree(export.toFile()).get(0));
+
+        for (String path :
+                List.of("/tests", "/report", "/systems/" + system + "/test", "/account")) {
+            assertThat(browser.open(path)).as(path).isEqualTo(200);
+            browser.look("portal-" + path.replaceAll(".*/", ""));
+        }
+        cluster.await(
+                () ->
+                        browser.page
+                                .request()
+                                .get(PORTAL + "/report.csv?days=1826&system=" + system)
+                                .text(),
+                csv ->
+                        csv.lines()
+                                        .skip(1)
+                                        .mapToInt(line -> Integer.parseInt(line.split(",")[4]))
+                                        .sum()
+                                == 1);
+    }
+
+    /** As an auditor would, with the JDK alone. */
+    private void prove(JsonNode verdict) throws Exception {
+        JsonNode proof = verdict.get("proof");
+        var chain =
+                CertificateFactory.getInstance("X.509")
+                        .generateCertificates(
+                                new ByteArrayInputStream(bytes(proof, "certificates")));
+        X509Certificate signer = (X509Certificate) chain.iterator().next();
+        assertThat(signer.getSubjectX500Principal().getName()).contains("operator ada");
+        Signature check = Signature.getInstance("SHA256withECDSA");
+        check.initVerify(signer.getPublicKey());
+        check.update(bytes(proof, "signed"));
+        assertThat(check.verify(Base64.getDecoder().decode(bytes(proof, "signature")))).isTrue();
+        assertThat(proof.get("signed").asText())
+                .contains(
+                        HexFormat.of()
+                                .formatHex(
+                                        MessageDigest.getInstance("SHA-256")
+                                                .digest(bytes(proof, "statement"))));
+        cluster.await(
+                () -> holdfast(0, "audit list --who ada --json"),
+                log -> log.contains(proof.get("signature").asText()));
+    }
+
+    private static byte[] bytes(JsonNode proof, String field) {
+        return proof.get(field).asText().getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** With the portal's folder, and the passwords of an administrator and of an owner who has no system. At a node that does not lead. */
+    private void steal() throws Exception {
+        TlsMaterial stolen = TlsMaterial.load(cluster.folder.resolve("portal/identity"));
+        try (HttpClient pool = TlsIdentity.pool(stolen)) {
+            RestClient node =
+                    RestClient.of(pool, new TlsIdentity(stolen), Endpoint.of(cluster.dr(4), 8443));
+            PortalApi desk = node.as(PortalApi.class);
+            assertThatThrownBy(node.api()::systems)
+                    .hasMessageContaining("a portal itself may do nothing");
+            assertThatThrownBy(() -> desk.password(typed("root")))
+                    .hasMessage("Name and password do not match.");
+
+            assertThat(signInAtConsole("eve").text()).contains("sign in at the portal");
+            String admins =
+                    signInAtConsole("root")
+                            .headers()
+                            .get("set-cookie")
+                            .replaceAll("(?s).*__Host-session=([\\w-]+).*", "$1");
+            assertThat(consoleStatus(admins)).isEqualTo(200);
+            assertThatThrownBy(node.within(admins).api()::systems)
+                    .hasMessageContaining("no data owner is signed in");
+            String eves = desk.password(typed("eve")).session();
+            assertThat(consoleStatus(eves)).isEqualTo(303);
+
+            NodeApi eve = node.within(eves).api();
+            NodeApi ada = node.within(desk.password(typed("ada")).session()).api();
+            OwnerApi.Judgement said = ada.verdicts("crit").getFirst().judgement();
+            OwnerApi.RestoreTest test = said.test();
+            assertThat(eve.systems()).isEmpty();
+            assertThat(eve.clients()).isEmpty();
+            assertThat(eve.history(HistoryApi.Period.MONTH).clients()).isEmpty();
+            for (ThrowingCallable call :
+                    List.<ThrowingCallable>of(
+                            () -> eve.job(test.job()),
+                            () -> eve.piece(test.piece()),
+                            () -> eve.verdicts("crit"),
+                            () -> eve.judge(said))) {
+                assertThatThrownBy(call).hasMessageStartingWith("You have no such");
+            }
+
+            assertThat(ada.judge(said).result().judgement()).as("said twice").isEqualTo(said);
+            assertThatThrownBy(() -> ada.judge(new OwnerApi.Judgement(test, false, "")))
+                    .hasMessageContaining("has its verdict already");
+            var faster =
+                    (OwnerApi.Judgement)
+                            ApiJson.read(
+                                    ApiJson.print(said)
+                                            .replaceAll("\"millis\":\\d+", "\"millis\":0"),
+                                    OwnerApi.Judgement.class);
+            assertThatThrownBy(() -> ada.judge(faster))
+                    .hasMessageContaining("not what the record says");
+            tryAdasPagesAs(eves, node.within(eves).as(PortalApi.class).self().csrf(), test.job());
+        }
+    }
+
+    private static PortalApi.Typed typed(String name) {
+        return new PortalApi.Typed(name, PASSWORD, "", "", "", "");
+    }
+
+    private APIResponse signInAtConsole(String name) {
+        return send(
+                "https://" + cluster.dr(4) + ":8444/login",
+                "x=y",
+                "name=" + name + "&password=" + PASSWORD);
+    }
+
+    private int consoleStatus(String session) {
+        return send("https://" + cluster.dr(4) + ":8444/account", "__Host-session=" + session, null)
+                .status();
+    }
+
+    private APIResponse send(String address, String cookie, String form) {
+        RequestOptions options =
+                RequestOptions.create().setMaxRedirects(0).setHeader("Cookie", cookie);
+        return form == null
+                ? browser.page.request().get(address, options)
+                : browser.page
+                        .request()
+                        .post(
+                                address,
+                                options.setHeader(
+                                                "Content-Type", "application/x-www-form-urlencoded")
+                                        .setData(form));
+    }
+
+    /** Each form that ada has seen, and each page: without a session, without its token, and as eve. */
+    private void tryAdasPagesAs(String session, String csrf, UUID job) {
+        String cookie = "__Host-owner=" + session;
+        Map<String, String> forms = new TreeMap<>(browser.forms);
+        forms.keySet().removeIf(to -> !to.matches(".*/(systems|jobs)/.*"));
+        forms.put(PORTAL + "/jobs/" + job + "/cancel", "csrf=");
+        assertThat(forms.keySet().toString())
+                .contains("/backup", "/restore", "/test", "/start", "/verdict");
+        forms.forEach((to, fields) -> {
+            assertThat(send(to, "x=y", fields).headers())
+                    .as(to)
+                    .containsEntry("location", "/login");
+            assertThat(send(to, cookie, fields).text()).as(to).contains("of another session");
+            assertThat(send(to, cookie, fields.replaceAll("csrf=[^&]*", "csrf=" + csrf)).status())
+                    .as(to)
+                    .isEqualTo(404);
+        });
+        String at = "/systems/" + system;
+        for (String path :
+                List.of(
+                        at,
+                        at + "/evidence.json",
+                        at + "/restore",
+                        at + "/test",
+                        "/jobs/" + job,
+                        "/report?system=crit",
+                        "/report.csv?system=" + system)) {
+            assertThat(send(PORTAL + path, cookie, null).status()).as(path).isEqualTo(404);
+        }
+    }
+
+    private void secondFactor() throws Exception {
+        browser.open("/account");
+        browser.press("Set up an app");
+        browser.look("portal-factor");
+        String spare = browser.page.locator("#spares li").first().innerText();
+        browser.type("Code", code(browser.page.locator("#secret").innerText()));
+        browser.type("Your password", PASSWORD);
+        browser.press("Turn the second factor on");
+        browser.press("Sign out");
+        browser.await("Sign in");
+        browser.look("portal-login");
+        browser.type("Name", "ada");
+        browser.type("Password", PASSWORD);
+        browser.press("Sign in");
+        browser.type("Code", spare);
+        browser.press("Sign in");
+        browser.await("Your data");
+    }
+
+    /** What an app shows in half a minute, which counts for a whole one from now on (RFC 6238). */
+    private static String code(String secret) throws Exception {
+        Mac mac = Mac.getInstance("HmacSHA1");
+        mac.init(new SecretKeySpec(BaseEncoding.base32().decode(secret), "HmacSHA1"));
+        byte[] hash =
+                mac.doFinal(
+                        ByteBuffer.allocate(8)
+                                .putLong(System.currentTimeMillis() / 30_000 + 1)
+                                .array());
+        return String.format(
+                Locale.ROOT,
+                "%06d",
+                (ByteBuffer.wrap(hash).getInt(hash[19] & 0xf) & Integer.MAX_VALUE) % 1_000_000);
+    }
+
+    /** The portal is lost with it. The session, and the evidence, are not. */
+    private void loseLocal() throws Exception {
+        cluster.processes.kill(List.of("l1", "portal"));
+        browser.await(browser.page.getByText("The portal does not answer"));
+        startPortal();
+        browser.await(browser.page.locator("#alarm").getByText("No backup or restore can start"));
+        holdfast(0, "failover --force --yes");
+        browser.await(browser.page.locator("#alarm").getByText("served from the DR site"));
+        browser.look("portal-at-dr");
+        browser.press("Evidence");
+        browser.await("crit is certified: ada");
+        runTest();
+        browser.press("Yes, I am satisfied");
+        browser.await(browser.page.getByText("for now at one site only"));
+
+        holdfast(0, "portal revoke main --yes");
+        cluster.await(
+                () -> browser.page.request().get(PORTAL + "/tests").text(),
+                page -> !page.contains("crit"));
+    }
+}

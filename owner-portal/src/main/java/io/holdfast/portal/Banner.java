@@ -1,0 +1,40 @@
+package io.holdfast.portal;
+
+import io.holdfast.node.api.StandingView;
+import io.holdfast.node.console.Sites;
+import io.holdfast.node.console.Words;
+import java.util.Optional;
+
+/**
+ * The amber bar, in an owner's words. Pure.
+ *
+ * @param lead its first words, in bold
+ */
+public record Banner(String lead, String text) {
+    /** Empty on a usual day. */
+    static Optional<Banner> of(Sites sites) {
+        if (sites.phase() == Sites.Phase.MOVING) {
+            return Optional.of(
+                    new Banner(
+                            "The backup system is moving to its other site.",
+                            "Backups and restores wait for a moment."));
+        }
+        if (!sites.hasLeader()) {
+            return Optional.of(
+                    new Banner(
+                            "No backup or restore can start at the moment.",
+                            "These pages show what was known before."));
+        }
+        if (!sites.atDr()) {
+            return Optional.empty();
+        }
+        StandingView.Change change = sites.view().change();
+        return Optional.of(
+                new Banner(
+                        "Your data is served from the DR site"
+                                + (change == null
+                                        ? "."
+                                        : " since " + Words.date(change.at()) + "."),
+                        "Systems that have a stand-in there are backed up and restored. The others wait for the main site."));
+    }
+}

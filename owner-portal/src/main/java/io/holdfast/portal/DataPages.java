@@ -1,0 +1,51 @@
+package io.holdfast.portal;
+
+import io.holdfast.node.api.JobSearchApi.Row;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.console.Pages;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.annotation.Get;
+import io.micronaut.http.annotation.Post;
+import java.util.UUID;
+
+/** My data, and its backups. */
+@Pages
+public class DataPages {
+    /** A backup, running or ended. */
+    public record Backup(JobView job, Row row) {}
+
+    @Get("/")
+    HttpResponse<?> myData(Stay stay) {
+        return stay.page("data", MyData.ask(stay.api(), stay.number("skip", 0)));
+    }
+
+    @Post("/systems/{id}/backup")
+    HttpResponse<?> backUp(Stay stay, UUID id) {
+        return stay.go(
+                "/jobs/"
+                        + stay.api()
+                                .startBackup(new Requests.Backup(id.toString(), null, "full", null))
+                                .id());
+    }
+
+    @Get("/jobs/{id}")
+    HttpResponse<?> job(Stay stay, UUID id) {
+        JobView job = stay.api().job(id);
+        return job.kind().equals("backup")
+                ? stay.page("backup", new Backup(job, stay.api().jobCourse(id).job()))
+                : RestorePages.show(stay, job);
+    }
+
+    @Post("/jobs/{id}/cancel")
+    HttpResponse<?> cancel(Stay stay, UUID id) {
+        return stay.done(
+                "/jobs/" + id,
+                switch (stay.api().cancelJob(id).state()) {
+                    case OPEN -> "Asked to stop";
+                    case CANCELLED -> "Cancelled";
+                    case COMPLETE, COMPLETE_WITH_WARNINGS, FAILED, CHECKPOINTED ->
+                            "It had ended already";
+                });
+    }
+}

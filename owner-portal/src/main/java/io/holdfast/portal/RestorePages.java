@@ -1,0 +1,296 @@
+package io.holdfast.portal;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.EntryView;
+import io.holdfast.node.api.JobSearchApi.Row;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.Level;
+import io.holdfast.node.api.OwnerApi;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.console.Links;
+import io.holdfast.node.console.Pages;
+import io.holdfast.node.console.backups.ClientPage;
+import io.holdfast.node.console.restore.BrowseStep;
+import io.holdfast.node.console.restore.JobStep;
+import io.holdfast.node.console.restore.RestorePlan;
+import io.holdfast.node.console.restore.Selection;
+import io.holdfast.standard.Overwrite;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.annotation.Get;
+import io.micronaut.http.annotation.Post;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Restores, and restore tests. Each is first tried without writing; what the review shows is what is then done. */
+@Pages
+public class RestorePages {
+    /** Entries of a folder on one page. */
+    public static final int ROWS = 100;
+
+    private static final int POINTS = 200;
+    private static final DateTimeFormatter STAMP =
+            DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss-SSS", Locale.ROOT);
+
+    /**
+     * What can be chosen.
+     *
+     * @param points the system's backups, newest first
+     * @param point the one that is chosen
+     * @param path the open folder, below that backup's root; empty for the root
+     * @param entries of that folder, from {@code skip} on; one more than is shown, where there are more
+     */
+    public record Choice(
+            OwnerApi.Owned system,
+            List<PieceView> points,
+            PieceView point,
+            String path,
+            List<EntryView> entries,
+            int skip) {
+        /** The page of a folder in the same backup. */
+        public String link(String folder) {
+            return Links.to(
+                    "/systems/" + system.id() + "/restore", "point", point.piece(), "path", folder);
+        }
+
+        /** The folder that the open one is in. */
+        public String above() {
+            return path.substring(0, Math.max(0, path.lastIndexOf('/')));
+        }
+    }
+
+    /**
+     * A dry run, or a restore.
+     *
+     * @param test what it has shown, when it is a test that has ended
+     * @param verdict on that, when there is one
+     */
+    public record Restore(
+            OwnerApi.Owned system,
+            JobStep step,
+            Row row,
+            OwnerApi.@Nullable RestoreTest test,
+            OwnerApi.@Nullable Verdict verdict) {
+        /** Whether it is a restore test, or the dry run of one. */
+        public boolean isTest() {
+            return kind(system, step.plan()).equals(OwnerApi.TEST);
+        }
+
+        /** Whether it goes to a new folder. */
+        public boolean isCopy() {
+            return !kind(system, step.plan()).isEmpty();
+        }
+
+        /** Whether a dry run has passed. A copy must not fill a disk. */
+        public boolean mayStart() {
+            return step.isDryRun()
+                    && step.job().state().succeeded()
+                    && !(isCopy()
+                            && step.counted()
+                                    .filter(c -> c.free() >= 0 && c.free() < c.bytes())
+                                    .isPresent());
+        }
+    }
+
+    /** How the name of its new folder begins; empty when it goes to none. */
+    private static String kind(OwnerApi.Owned system, RestorePlan plan) {
+        return Stream.of(OwnerApi.TEST, OwnerApi.COPY)
+                .filter(kind -> plan.target().startsWith(system.testFolder() + "/" + kind))
+                .findFirst()
+                .orElse("");
+    }
+
+    private static String newFolder(Stay stay, OwnerApi.Owned system, String kind) {
+        if (system.testFolder() == null) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    system.name() + " has no folder for copies.",
+                    "Ask the backup team for one.");
+        }
+        return system.testFolder() + "/" + kind + STAMP.format(stay.today());
+    }
+
+    private static Choice choice(Stay stay, UUID id) {
+        OwnerApi.Owned system = stay.system(id);
+        List<PieceView> points =
+                stay.api().pieces(new Requests.PieceFilter(id.toString(), POINTS)).stream()
+                        .filter(point -> !ClientPage.isGone(point))
+                        .toList();
+        String wanted = stay.field("point");
+        PieceView point =
+                (wanted.isEmpty()
+                                ? BrowseStep.best(points)
+                                : points.stream()
+                                        .filter(p -> p.piece().toString().equals(wanted))
+                                        .findFirst())
+                        .orElseThrow(() ->
+                                new ApiException(
+                                        ApiException.Kind.NOT_FOUND,
+                                        system.name()
+                                                + (wanted.isEmpty()
+                                                        ? " has no backup yet."
+                                                        : " has no such backup."),
+                                        "Go back to your data."));
+        return new Choice(
+                system, points, point, stay.field("path"), List.of(), stay.number("skip", 0));
+    }
+
+    @Get("/systems/{id}/test")
+    HttpResponse<?> test(Stay stay, UUID id) {
+        return stay.page("test", choice(stay, id));
+    }
+
+    @Post("/systems/{id}/test")
+    HttpResponse<?> tryTest(Stay stay, UUID id) {
+        Choice choice = choice(stay, id);
+        return dryRun(
+                stay,
+                choice,
+                List.of(),
+                newFolder(stay, choice.system(), OwnerApi.TEST),
+                Overwrite.REFUSE);
+    }
+
+    @Get("/systems/{id}/restore")
+    HttpResponse<?> browse(Stay stay, UUID id) {
+        Choice c = choice(stay, id);
+        List<EntryView> entries =
+                stay
+                        .api()
+                        .ls(new Requests.Listing(c.point().piece(), c.path(), false, null, null))
+                        .stream()
+                        .filter(entry -> !entry.tellsOfMore())
+                        .skip(c.skip())
+                        .limit(ROWS + 1)
+                        .toList();
+        return stay.page(
+                "browse",
+                new Choice(c.system(), c.points(), c.point(), c.path(), entries, c.skip()));
+    }
+
+    @Post("/systems/{id}/restore")
+    HttpResponse<?> tryRestore(Stay stay, UUID id) {
+        Choice choice = choice(stay, id);
+        List<String> names =
+                stay.fields("name").isEmpty() && !choice.path().isEmpty()
+                        ? List.of(choice.path())
+                        : stay.fields("name");
+        return switch (stay.field("where")) {
+            case "missing" ->
+                    dryRun(stay, choice, names, choice.point().dataPiece(), Overwrite.NEVER);
+            case "replace" ->
+                    dryRun(stay, choice, names, choice.point().dataPiece(), Overwrite.ALWAYS);
+            default ->
+                    dryRun(
+                            stay,
+                            choice,
+                            names,
+                            newFolder(stay, choice.system(), OwnerApi.COPY),
+                            Overwrite.REFUSE);
+        };
+    }
+
+    private static HttpResponse<?> dryRun(
+            Stay stay, Choice choice, List<String> names, String target, Overwrite overwrite) {
+        var chosen = new Selection(choice.point(), choice.point().dataPiece(), names);
+        return start(
+                stay,
+                new RestorePlan(chosen, choice.system().id().toString(), target, overwrite),
+                true);
+    }
+
+    private static HttpResponse<?> start(Stay stay, RestorePlan plan, boolean dryRun) {
+        return stay.go("/jobs/" + stay.api().startRestore(plan.request(dryRun, null, null)).id());
+    }
+
+    private static Restore ask(Stay stay, JobView job) {
+        UUID piece = job.piece();
+        if (piece == null || !job.kind().equals("restore")) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE, "That job is no restore.", "Go back to your data.");
+        }
+        JobStep step =
+                new JobStep(
+                        job,
+                        RestorePlan.of(job, stay.api().piece(piece)),
+                        job.id(),
+                        false,
+                        0,
+                        null);
+        return new Restore(
+                stay.system(job.client()), step, stay.api().jobCourse(job.id()).job(), null, null);
+    }
+
+    static HttpResponse<?> show(Stay stay, JobView job) {
+        Restore restore = ask(stay, job);
+        if (restore.step().isDryRun()) {
+            return stay.page("review", restore);
+        }
+        if (!restore.isTest()
+                || !(job.state().succeeded() || job.state() == JobView.State.FAILED)) {
+            return stay.page("restore", restore);
+        }
+        OwnerApi.Verdict verdict =
+                stay.api().verdicts(restore.system().id().toString()).stream()
+                        .filter(v -> v.judgement().test().job().equals(job.id()))
+                        .findFirst()
+                        .orElse(null);
+        return stay.page(
+                "decide",
+                new Restore(
+                        restore.system(),
+                        restore.step(),
+                        restore.row(),
+                        stay.api().restoreTest(job.id()),
+                        verdict));
+    }
+
+    @Post("/jobs/{id}/start")
+    HttpResponse<?> start(Stay stay, UUID id) {
+        Restore tried = ask(stay, stay.api().job(id));
+        if (!tried.mayStart() || (tried.step().replaces() && stay.field("overwrite").isEmpty())) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "The check has not passed, or you have not agreed that files are overwritten.",
+                    "Go back, and look at it.");
+        }
+        RestorePlan plan = tried.step().plan();
+        // A form that is sent again must not fail at the folder of the first time.
+        return start(
+                stay,
+                tried.isCopy()
+                        ? new RestorePlan(
+                                plan.selection(),
+                                plan.client(),
+                                newFolder(stay, tried.system(), kind(tried.system(), plan)),
+                                Overwrite.REFUSE)
+                        : tried.step().agreed(true),
+                false);
+    }
+
+    @Post("/jobs/{id}/verdict")
+    HttpResponse<?> judge(Stay stay, UUID id) {
+        String answer = stay.field("satisfied");
+        if (!answer.matches("yes|no")) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE, "The form has no answer.", "Go back, and choose one.");
+        }
+        Saved<OwnerApi.Verdict> saved =
+                stay.api()
+                        .judge(
+                                new OwnerApi.Judgement(
+                                        stay.api().restoreTest(id),
+                                        answer.equals("yes"),
+                                        stay.field("comment").replace("\r", "").strip()));
+        return stay.done(
+                "/jobs/" + id,
+                saved.level() == Level.PROTECTED
+                        ? "Your verdict is kept at both sites"
+                        : "Your verdict is kept, for now at one site only");
+    }
+}

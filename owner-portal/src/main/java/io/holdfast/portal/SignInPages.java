@@ -1,0 +1,185 @@
+package io.holdfast.portal;
+
+import io.holdfast.node.api.AccountView;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.PortalApi;
+import io.holdfast.node.console.Open;
+import io.holdfast.node.console.Pages;
+import io.holdfast.node.console.people.AccountPages;
+import io.holdfast.node.console.people.Visitors;
+import io.holdfast.node.people.Denied;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.HttpStatus;
+import io.micronaut.http.MutableHttpResponse;
+import io.micronaut.http.annotation.Get;
+import io.micronaut.http.annotation.Post;
+import java.time.Duration;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Signing in and out, and the own account. A node judges all that is typed here. */
+@Pages
+public class SignInPages {
+    /** As long as browsers keep any cookie. */
+    private static final Duration KNOWN = Duration.ofDays(400);
+
+    /**
+     * What a form shows.
+     *
+     * @param subject of a code the ticket, of a link the user; or empty
+     * @param error what went wrong; or empty
+     */
+    public record Form(String subject, String error) {}
+
+    private static PortalApi.Typed typed(Stay stay) {
+        try {
+            return new PortalApi.Typed(
+                    stay.field("name"),
+                    stay.field("password"),
+                    Visitors.chosen(stay),
+                    stay.field("code"),
+                    stay.field("pass") + stay.field("ticket"),
+                    Visitors.cookie(stay.request(), Stay.BROWSER));
+        } catch (Denied e) {
+            throw ApiException.forbidden(e.getMessage(), "");
+        }
+    }
+
+    /** {@code again} shows the form with why somebody is not let in. */
+    private static HttpResponse<?> attempt(
+            Supplier<HttpResponse<?>> attempt, Function<String, MutableHttpResponse<?>> again) {
+        try {
+            return attempt.get();
+        } catch (ApiException e) {
+            if (!e.isForbidden()) {
+                throw e;
+            }
+            return again.apply(e.getMessage()).status(HttpStatus.FORBIDDEN);
+        }
+    }
+
+    private static HttpResponse<?> enter(
+            Stay stay, PortalApi.Entry entry, MutableHttpResponse<?> onward) {
+        return entry.session().isEmpty()
+                ? stay.page("code", new Form(entry.ticket(), ""))
+                : onward.cookie(Visitors.cookie(Stay.SESSION, entry.session()))
+                        .cookie(Visitors.cookie(Stay.BROWSER, entry.browser()).maxAge(KNOWN));
+    }
+
+    private static MutableHttpResponse<?> form(Stay stay, String error) {
+        return stay.page("login", new Form("", error));
+    }
+
+    @Open
+    @Get("/login")
+    HttpResponse<?> show(Stay stay) {
+        return stay.isSignedIn() ? stay.go(stay.field("back")) : form(stay, "");
+    }
+
+    @Open
+    @Post("/login")
+    HttpResponse<?> password(Stay stay) {
+        return attempt(
+                () -> enter(stay, stay.desk().password(typed(stay)), stay.go(stay.field("back"))),
+                error -> form(stay, error));
+    }
+
+    @Open
+    @Post("/login/code")
+    HttpResponse<?> code(Stay stay) {
+        return attempt(
+                () -> enter(stay, stay.desk().code(typed(stay)), stay.go(stay.field("back"))),
+                error -> stay.page("code", new Form(stay.field("ticket"), error)));
+    }
+
+    @Open
+    @Get("/login/first")
+    HttpResponse<?> link(Stay stay) {
+        return first(stay, "");
+    }
+
+    private static MutableHttpResponse<?> first(Stay stay, String error) {
+        try {
+            var link = new PortalApi.Typed("", "", "", "", stay.field("pass"), "");
+            return stay.page("first", new Form(stay.desk().invited(link).name(), error));
+        } catch (ApiException e) {
+            if (!e.isForbidden()) {
+                throw e;
+            }
+            return form(
+                            stay,
+                            "This link was used, has ended, or is not one of this portal. The backup team makes you a new one.")
+                    .status(HttpStatus.FORBIDDEN);
+        }
+    }
+
+    @Open
+    @Post("/login/first")
+    HttpResponse<?> choose(Stay stay) {
+        return attempt(
+                () ->
+                        enter(
+                                stay,
+                                stay.desk().choose(typed(stay)),
+                                stay.done("/", "Your password is set")),
+                error -> first(stay, error));
+    }
+
+    @Post("/logout")
+    HttpResponse<?> out(Stay stay) {
+        var _ = stay.desk().signOut();
+        return stay.done("/login", "You are signed out")
+                .cookie(Visitors.cookie(Stay.SESSION, "").maxAge(0));
+    }
+
+    @Get("/account")
+    HttpResponse<?> account(Stay stay) {
+        return own(stay, "");
+    }
+
+    private static MutableHttpResponse<?> own(Stay stay, String error) {
+        return stay.page("account", new Form("", error));
+    }
+
+    private static HttpResponse<?> changed(Stay stay, String what, PortalApi.Entry entry) {
+        return enter(stay, entry, stay.done("/account", what + " Your other sessions have ended."));
+    }
+
+    @Post("/account/password")
+    HttpResponse<?> changePassword(Stay stay) {
+        return attempt(
+                () ->
+                        changed(
+                                stay,
+                                "Your password is changed.",
+                                stay.desk().changePassword(typed(stay))),
+                error -> own(stay, error));
+    }
+
+    @Get("/account/factor")
+    HttpResponse<?> factor(Stay stay) {
+        return stay.self().way() == AccountView.Way.PASSWORD ? scan(stay, "") : stay.go("/account");
+    }
+
+    private static MutableHttpResponse<?> scan(Stay stay, String error) {
+        return stay.page("factor", new AccountPages.Scan(stay.desk().draft(typed(stay)), error));
+    }
+
+    @Post("/account/factor")
+    HttpResponse<?> addFactor(Stay stay) {
+        return attempt(
+                () -> changed(stay, "The second factor is on.", stay.desk().addFactor(typed(stay))),
+                error -> scan(stay, error));
+    }
+
+    @Post("/account/factor/off")
+    HttpResponse<?> removeFactor(Stay stay) {
+        return attempt(
+                () ->
+                        changed(
+                                stay,
+                                "The second factor is off.",
+                                stay.desk().removeFactor(typed(stay))),
+                error -> own(stay, error));
+    }
+}

@@ -1,0 +1,165 @@
+package io.holdfast.portal;
+
+import gg.jte.ContentType;
+import gg.jte.TemplateEngine;
+import gg.jte.output.StringOutput;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Origin;
+import io.holdfast.node.api.OwnerApi;
+import io.holdfast.node.api.PortalApi;
+import io.holdfast.node.console.Exchange;
+import io.holdfast.node.console.Problems;
+import io.holdfast.node.console.Sites;
+import io.holdfast.node.console.people.Visitors;
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.HttpStatus;
+import io.micronaut.http.MutableHttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** One request for a page of the portal: who asks, and the cluster as that person sees it. For one thread at a time. */
+public final class Stay extends Exchange {
+    static final String SESSION = "__Host-owner";
+    static final String BROWSER = "__Host-owners-browser";
+
+    private static final Pattern SEALED = Pattern.compile("[\\w-]{1,1000}");
+    private static final TemplateEngine TEMPLATES =
+            TemplateEngine.createPrecompiled(
+                    null, ContentType.Html, Stay.class.getClassLoader(), "gg.jte.generated.portal");
+
+    private final Cluster cluster;
+    private final Instant now;
+    private String session = "";
+    private Optional<PortalApi.Self> self = Optional.empty();
+    private Optional<Banner> banner = Optional.empty();
+
+    Stay(HttpRequest<?> request, Cluster cluster, Instant now) {
+        super(request);
+        this.cluster = cluster;
+        this.now = now;
+    }
+
+    /** Asks the cluster whose cookie has come. @throws ApiException when it does not say */
+    void identify() {
+        String cookie = Visitors.cookie(request(), SESSION);
+        if (SEALED.matcher(cookie).matches()) {
+            try {
+                self = Optional.of(cluster.as(PortalApi.class, cookie, origin()).self());
+                session = cookie;
+            } catch (ApiException e) {
+                if (!e.isForbidden()) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private Origin origin() {
+        return Origin.of(request().getRemoteAddress());
+    }
+
+    /** The cluster, asked as the person. */
+    NodeApi api() {
+        return cluster.as(NodeApi.class, session, origin());
+    }
+
+    /** Where people sign in and out. */
+    PortalApi desk() {
+        return cluster.as(PortalApi.class, session, origin());
+    }
+
+    /** One of the person's systems. @throws ApiException NOT_FOUND for any other */
+    OwnerApi.Owned system(@Nullable UUID id) {
+        return api().systems().stream()
+                .filter(system -> system.id().equals(id))
+                .findFirst()
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.NOT_FOUND,
+                                "You have no such system",
+                                "If it should be yours, tell the backup team"));
+    }
+
+    /** Who is signed in. */
+    public PortalApi.Self self() {
+        return self.orElseThrow();
+    }
+
+    /** What the portal is called on its pages. */
+    public String brand() {
+        return cluster.name().isEmpty() ? "Backups" : "Backups at " + cluster.name();
+    }
+
+    /** What stands above the page while the sites are not as on every day. */
+    public Optional<Banner> banner() {
+        return banner;
+    }
+
+    /** The present, in the portal's time zone. */
+    public ZonedDateTime today() {
+        return now.atZone(ZoneId.systemDefault());
+    }
+
+    /** A field that is a whole number; {@code otherwise} for anything else. */
+    int number(String name, int otherwise) {
+        return field(name).matches("\\d{1,6}") ? Integer.parseInt(field(name)) : otherwise;
+    }
+
+    @Override
+    public boolean isSignedIn() {
+        return self.isPresent();
+    }
+
+    @Override
+    public String csrf() {
+        return self.map(PortalApi.Self::csrf).orElse("");
+    }
+
+    @Override
+    public Instant now() {
+        return now;
+    }
+
+    /** Renders a template, which has the parameters {@code stay} and {@code model}. */
+    MutableHttpResponse<?> page(String template, Object model) {
+        if (isSignedIn()) {
+            banner = Banner.of(new Sites(api().standing()));
+        }
+        return render(template, model);
+    }
+
+    private MutableHttpResponse<?> render(String template, Object model) {
+        StringOutput html = new StringOutput();
+        TEMPLATES.render(template + ".jte", Map.of("stay", this, "model", model), html);
+        return html(html.toString());
+    }
+
+    /** A file to be kept. */
+    static HttpResponse<?> download(String name, String type, String text) {
+        return HttpResponse.ok(text.getBytes(StandardCharsets.UTF_8))
+                .contentType(type + "; charset=utf-8")
+                .header(
+                        "Content-Disposition",
+                        "attachment; filename=" + name.replaceAll("[^\\w.-]", "_"));
+    }
+
+    /** An owner has no command line: where the cluster names a command, the backup team is named. */
+    @Override
+    public MutableHttpResponse<?> problem(HttpStatus code, String title, String what, String next) {
+        String advice =
+                next.matches(".*\\bholdfast\\b.*")
+                        ? "If that stays so, tell the backup team."
+                        : next;
+        return render("problem", new Problems.Shown(title, what, advice, isSignedIn()))
+                .status(code);
+    }
+}

@@ -1,0 +1,15 @@
+/**
+ * The data owners' portal: is my data protected, can I prove it, and may I have it back. A page is a method that takes a {@link
+ * io.holdfast.portal.Stay}, a pure model, and a template in {@code src/main/jte}.
+ *
+ * <p>The portal keeps nothing and decides nothing. It asks a node by REST with the session of whoever is signed in, and the
+ * cluster checks each call (ADR 25). The beans exist only in the context that {@link io.holdfast.portal.Portal} starts.
+ */
+@NullMarked
+@Configuration
+@Requires(property = Portal.ENABLED)
+package io.holdfast.portal;
+
+import io.micronaut.context.annotation.Configuration;
+import io.micronaut.context.annotation.Requires;
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,13 @@
+@import io.holdfast.node.api.*
+@import io.holdfast.node.console.*
+@import io.holdfast.portal.*
+@param Stay stay
+@param SignInPages.Form model
+@template.page(stay = stay, title = "Account", at = "", content = @`
+  <div class="head">
+    <div><h1>You are ${stay.self().name()}</h1><p>What you do here is signed with a key of your own, and stands in the audit log.</p></div>
+    <form class="row" method="post" action="/logout">@template.kit.csrf(stay)<button class="btn">Sign out</button></form>
+  </div>
+  @template.people.wrong(model.error())
+  @template.people.secrets(stay, stay.self().name(), stay.self().way(), stay.self().spares())
+`)

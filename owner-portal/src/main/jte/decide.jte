@@ -1,0 +1,38 @@
+@import io.holdfast.node.api.*
+@import io.holdfast.node.console.*
+@import io.holdfast.portal.*
+@param Stay stay
+@param RestorePages.Restore model
+!{var test = model.test(); var verdict = model.verdict(); var system = model.system(); boolean back = test.result().succeeded();}
+@template.page(stay = stay, title = "Test of " + system.name(), at = "tests", content = @`
+  @if(verdict == null)
+    <form class="narrow center stack" method="post" action="/jobs/${test.job().toString()}/verdict">@template.kit.csrf(stay)
+      <h1>${back ? system.name() + " is back. Is it good enough?" : "The test of " + system.name() + " has failed"}</h1>
+      <ul class="steps">
+        <li>@template.kit.i("info")As it was on ${Words.date(test.point())}</li>
+        @if(back)
+          <li><span class="good">@template.kit.i("check")</span>${Standing.amount(test)}</li>
+          <li><span class="good">@template.kit.i("check")</span>All that was read from the backup fits its hashes</li>
+        @endif
+        @if(!test.whole())<li><span class="warn">@template.kit.i("warn")</span>This backup does not have all of the system's data</li>@endif
+      </ul>
+      @template.hints(model.step().job())
+      <p>Look for yourself before you answer: on ${system.name()}, in <b class="path">${test.target()}</b>. That folder stays until somebody deletes it.</p>
+      <div class="field"><label for="comment">Comment <small>(may stay empty)</small></label><textarea id="comment" name="comment" maxlength="${OwnerApi.Judgement.MOST_CHARS}"></textarea></div>
+      <%-- Both answers look alike: the owner decides, not the design. --%>
+      <div class="answer">
+        @if(back)<button class="btn" name="satisfied" value="yes"><span class="good">@template.kit.i("check")</span>Yes, I am satisfied</button>@endif
+        <button class="btn" name="satisfied" value="no"><span class="bad">@template.kit.i("cross")</span>No, something is wrong</button>
+      </div>
+      <p class="note">Your answer is signed with your key, and cannot be changed.</p>
+    </form>
+  @else
+    !{var standing = new Standing(system, stay.now()); boolean counts = verdict.equals(system.verdict());}
+    <div class="verdict narrow center ${counts && standing.tone().equals("good") ? "good" : ""}">
+      @template.kit.i(verdict.judgement().satisfied() ? "seal" : "mail")
+      <h1>${counts ? standing.title() : "This test has its verdict: " + Standing.said(verdict)}</h1>
+      <p>${!counts ? "A later test counts now." : verdict.judgement().satisfied() ? "The verdict " + (standing.daysLeft() > 0 ? "is " : "") + standing.life() + "." : "The backup team is shown that, with your comment, until somebody is satisfied with a new test."}</p>
+      <a class="btn" href="/systems/${system.id().toString()}">See the evidence</a>
+    </div>
+  @endif
+`)

@@ -1,0 +1,42 @@
+@import io.holdfast.node.api.*
+@import io.holdfast.node.console.*
+@import io.holdfast.portal.*
+@import io.holdfast.node.console.backups.*
+@param Stay stay
+@param EvidencePages.Evidence model
+!{var system = model.system(); var standing = new Standing(system, stay.now()); var verdict = system.verdict(); var at = "/systems/" + system.id();}
+@template.page(stay = stay, title = "Evidence for " + system.name(), at = "tests", content = @`
+  <div class="filters"><span class="end row">
+    <a class="btn" href="${at}/test">@template.kit.i("seal")Test a restore</a>
+    @if(verdict != null)<a class="btn" href="${at}/evidence.json">@template.kit.i("download")Export with signatures</a>@endif
+    <button class="btn primary" type="button" data-print>@template.kit.i("print")Print or save as PDF</button>
+  </span></div>
+  <article class="card report">
+    <header class="head"><div><h1>${standing.title()}</h1><p>@template.seal(standing) ${standing.life()}</p></div></header>
+    @template.sentence(stay, model.history())
+    @if(verdict != null && verdict.flaw() != null)
+      <p class="notice bad space2">@template.kit.i("cross")<span>${verdict.flaw()}. Tell the backup team.</span></p>
+    @elseif(verdict != null)
+      !{var test = verdict.judgement().test();}
+      <section class="block space2" aria-labelledby="h-last"><header><h2 id="h-last">The last test</h2></header>
+        <dl class="kv">
+          <dt>Verdict</dt><dd><b>${Standing.said(verdict)}</b>, signed by ${verdict.by()} at ${Words.exact(verdict.at())}</dd>
+          @if(!verdict.judgement().comment().isEmpty())<dt>Comment</dt><dd class="path">${verdict.judgement().comment()}</dd>@endif
+          <dt>Backup</dt><dd class="path">${test.source()}, as it was at ${Words.exact(test.point())}${test.whole() ? "" : "; it does not have all of the system's data"}</dd>
+          <dt>Restored</dt><dd class="path">at ${Words.exact(test.began())}, into ${test.target()}</dd>
+          <dt>Result</dt><dd>${test.result().succeeded() ? Standing.amount(test) + ", " + Words.count(test.warnings(), "warning") : "the restore has failed"}</dd>
+          <dt>Hash</dt><dd class="path"><code>${test.root()}</code></dd>
+          <dt>Job</dt><dd class="path"><code>${test.job().toString()}</code></dd>
+        </dl>
+      </section>
+    @endif
+    @if(model.verdicts().size() > 1)
+      <section class="block" aria-labelledby="h-before"><header><h2 id="h-before">Earlier tests</h2></header>@template.verdicts(model.verdicts().subList(1, model.verdicts().size()))</section>
+    @endif
+    <section class="block space" aria-labelledby="h-days"><header><h2 id="h-days">Backups</h2><a class="noprint" href="/report?system=${system.id().toString()}">Report</a></header>
+      @template.backups.strip(model.history().strip())
+      <p class="soft path">${model.history().strip().isEmpty() ? "" : Strip.label(model.history().strip()) + "."} Of ${String.join(", ", system.sources())}.</p>
+    </section>
+    <footer class="note block">Owner: ${system.owner()} (${String.join(", ", system.people())}). Made at ${Words.exact(Moment.of(stay.now().toEpochMilli() * 1000))} for ${stay.self().name()}. Each verdict also stands in the cluster's audit log, under its job.</footer>
+  </article>
+`)

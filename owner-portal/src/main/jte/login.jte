@@ -1,0 +1,11 @@
+@import io.holdfast.node.api.*
+@import io.holdfast.node.console.*
+@import io.holdfast.portal.*
+@param Stay stay
+@param SignInPages.Form model
+@template.door(stay = stay, title = "Sign in to see your data", action = "/login", error = model.error(), content = @`
+  <div class="field"><label for="name">Name</label><input id="name" name="name" value="${stay.field("name")}" autocomplete="username" autocapitalize="off" spellcheck="false" required autofocus="${stay.field("name").isEmpty()}"></div>
+  <div class="field"><label for="password">Password</label><input id="password" name="password" type="password" autocomplete="current-password" required autofocus="${!stay.field("name").isEmpty()}"></div>
+  <button class="btn primary">Sign in</button>
+  <p class="note">No account, or locked out? The backup team makes you a link.</p>
+`)

@@ -1,0 +1,7 @@
+@import io.holdfast.node.api.*
+@import io.holdfast.node.console.*
+@import io.holdfast.portal.*
+@param Stay stay
+@param HistoryView.Client history
+!{var parts = Recoverability.of(history, stay.today()).parts();}
+<p class="sentence">@for(int i = 0; i < parts.size(); i++)@if(i % 2 == 1)<b>${parts.get(i)}</b>@else${parts.get(i)}@endif@endfor</p>

@@ -1,0 +1,25 @@
+@import io.holdfast.node.api.*
+@import io.holdfast.node.console.*
+@import io.holdfast.portal.*
+@param Stay stay
+@param java.util.List<OwnerApi.Owned> model
+@template.page(stay = stay, title = "Restore tests", at = "tests", content = @`
+  <div class="head"><div><h1>Restore tests</h1><p>A backup is worth what comes back from it. You decide whether it is good enough.</p></div></div>
+  @if(model.isEmpty())
+    <p>No system is yours yet.</p>
+  @else
+    <div class="card"><ul class="verdicts">
+      @for(var system : model)
+        !{var standing = new Standing(system, stay.now()); var verdict = system.verdict(); var at = "/systems/" + system.id();}
+        <li>
+          <div><a href="${at}"><b>${system.name()}</b></a><small>every ${system.lifeDays()} days</small></div>
+          <div>@template.seal(standing)</div>
+          <div>@if(system.until() != null)<meter min="0" max="${system.lifeDays()}" low="14" optimum="${system.lifeDays()}" value="${standing.daysLeft()}" aria-label="${standing.daysLeft()} of ${system.lifeDays()} days left"></meter><small>${standing.life()}</small>@endif</div>
+          <div class="p2">@if(verdict != null && verdict.flaw() == null)${verdict.by()}, ${Words.date(verdict.judgement().test().began())}<small>${Standing.amount(verdict.judgement().test())}</small>@endif</div>
+          @if(system.undecided() != null)<a class="btn primary" href="/jobs/${system.undecided().toString()}">Judge it</a>
+          @else<a class="btn" href="${at}/test">${verdict == null ? "Test now" : "Test again"}</a>@endif
+        </li>
+      @endfor
+    </ul></div>
+  @endif
+`)
