@@ -68,7 +68,9 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     private static final Logger LOG = LoggerFactory.getLogger(LeaderServices.class);
     private static final Duration FAST = Duration.ofMillis(100);
     private static final Duration SLOW = Duration.ofMillis(500);
-    private static final Duration CALM = Duration.ofMinutes(1);
+
+    /** Shorter than the minute after which a channel lets go of its peer: a handshake costs more than a round. */
+    private static final Duration CALM = Duration.ofSeconds(50);
 
     /** How long catalogs that are level are left alone while nothing is written into the record. */
     private static final Duration QUIET = Duration.ofSeconds(2);

@@ -59,7 +59,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * gRPC over mutual TLS 1.3 (BoringSSL where it is available, else the JDK). Messages are at most 8
- * MiB; a silent peer is noticed within 15 s.
+ * MiB; a caller notices a silent peer within 15 s, a server within 35 s.
  */
 public final class GrpcTls {
     /** In which a client must have shaken hands, or it is cut. */
@@ -71,7 +71,12 @@ public final class GrpcTls {
      */
     private static final int WINDOW_BYTES = 4 << 20;
 
+    /** After so much silence a caller pings, while it has a call open. */
     private static final long KEEPALIVE_SECONDS = 10;
+
+    /** The same of a server, whatever is open: it only has to get back what a vanished caller holds. */
+    private static final long SERVER_KEEPALIVE_SECONDS = 30;
+
     private static final long KEEPALIVE_TIMEOUT_SECONDS = 5;
     private static final long IDLE_SECONDS = 60;
     private static final int MAX_CALLS_PER_CONNECTION = 1024;
@@ -159,7 +164,7 @@ public final class GrpcTls {
                         .maxRstFramesPerWindow(MAX_RESETS, RESET_SECONDS)
                         .maxInboundMetadataSize(MAX_HEADER_BYTES)
                         .decompressorRegistry(UNCOMPRESSED)
-                        .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
+                        .keepAliveTime(SERVER_KEEPALIVE_SECONDS, TimeUnit.SECONDS)
                         .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .permitKeepAliveTime(KEEPALIVE_SECONDS / 2, TimeUnit.SECONDS)
                         .permitKeepAliveWithoutCalls(true)
@@ -247,7 +252,6 @@ public final class GrpcTls {
                         .maxInboundMessageSize(Wire.MAX_MESSAGE_BYTES)
                         .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
                         .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                        .keepAliveWithoutCalls(true)
                         .idleTimeout(IDLE_SECONDS, TimeUnit.SECONDS)
                         .disableRetry() // a retry is the caller's, with the same operation id
                         .intercept(
