@@ -25,7 +25,6 @@ import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -33,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -57,7 +57,7 @@ public final class HistoryService implements HistoryApi {
     private final Supplier<ClusterState> record;
     private final Function<Endpoint, CatalogHistory> catalogs;
     private final Supplier<List<StatusView.Store>> stores;
-    private final Predicate<JobRecord> proven;
+    private final Supplier<Predicate<JobRecord>> proven;
     private final Predicate<ClusterState> forgottenProven;
     private final Supplier<Stream<Fact>> heard;
     private final InstantSource clock;
@@ -68,7 +68,7 @@ public final class HistoryService implements HistoryApi {
     /**
      * @param site of this node
      * @param stores asks the stores of both sites how full they are
-     * @param proven whether a job's piece may be shown at both sites
+     * @param proven whether a job's piece may be shown at both sites, as of now
      * @param forgottenProven the same of all jobs that a record has forgotten
      * @param heard what this node knows of clients beside the record
      */
@@ -77,7 +77,7 @@ public final class HistoryService implements HistoryApi {
             Supplier<ClusterState> record,
             Function<Endpoint, CatalogHistory> catalogs,
             Supplier<List<StatusView.Store>> stores,
-            Predicate<JobRecord> proven,
+            Supplier<Predicate<JobRecord>> proven,
             Predicate<ClusterState> forgottenProven,
             Supplier<Stream<Fact>> heard,
             InstantSource clock) {
@@ -105,7 +105,7 @@ public final class HistoryService implements HistoryApi {
                 record,
                 at -> peers.catalog(at, PATIENCE),
                 stores,
-                protector::isShown,
+                protector::shown,
                 protector::areForgottenShown,
                 heard,
                 clock);
@@ -127,17 +127,24 @@ public final class HistoryService implements HistoryApi {
                                 : List.of(lookup.client(period.client())))
                         .stream().filter(client -> isVisible(lookup.state(), client.id())).toList();
         Set<Endpoint> silent = new LinkedHashSet<>();
-        Optional<Tally> sums =
-                first(lookup, silent, database -> tally(database, clients, period.days(), now));
-        Tally tally = sums.orElseGet(() -> new Tally(clients, 0, 0));
+        CompletableFuture<Optional<Tally>> summing =
+                CompletableFuture.supplyAsync(
+                        () ->
+                                first(
+                                        lookup,
+                                        silent,
+                                        database -> tally(database, clients, period.days(), now)),
+                        Thread::startVirtualThread);
         Standings standings =
                 new Standings(
                         lookup,
-                        proven,
+                        proven.get(),
                         forgottenProven.test(lookup.state()),
-                        pieces(lookup, silent),
+                        pieces(lookup),
                         heard.get(),
                         now);
+        Optional<Tally> sums = summing.join();
+        Tally tally = sums.orElseGet(() -> new Tally(clients, 0, 0));
         return new HistoryView(
                 sums.isPresent()
                         ? null
@@ -235,9 +242,9 @@ public final class HistoryService implements HistoryApi {
     }
 
     /** Of all catalogs of the nearest site; empty when one is silent. */
-    private Optional<Map<String, ClientPieces>> pieces(RecordView lookup, Set<Endpoint> silent) {
+    private Optional<Map<String, ClientPieces>> pieces(RecordView lookup) {
         List<Endpoint> all = Peers.at(lookup, lookup.catalogAddresses(), nearest(lookup));
-        if (all.isEmpty() || !Collections.disjoint(all, silent)) {
+        if (all.isEmpty()) {
             return Optional.empty();
         }
         return Optional.of(Catalogs.ask(all, at -> catalogs.apply(at).piecesByClient()))

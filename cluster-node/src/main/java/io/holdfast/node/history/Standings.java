@@ -5,6 +5,7 @@ import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.jobs.RecoveryTime;
 import io.holdfast.node.record.RecordView;
+import io.holdfast.node.view.ClientFacts;
 import io.holdfast.node.view.Needs;
 import io.holdfast.node.view.ScheduledBackups;
 import io.holdfast.replication.state.ClusterState;
@@ -81,7 +82,7 @@ final class Standings {
         restorable = ScheduledBackups.restorable(state, now);
         restores = RecoveryTime.measurements(record);
         for (Needs.Fact fact :
-                Stream.concat(heard, ScheduledBackups.facts(record, now).stream()).toList()) {
+                Stream.concat(heard, ClientFacts.of(record, now).stream()).toList()) {
             Needs.of(List.of(fact), now.toEpochMilli() * 1000)
                     .forEach(need -> troubles.putIfAbsent(need.subject(), need.what()));
         }

@@ -1,5 +1,6 @@
 package io.holdfast.node.jobs;
 
+import com.google.common.collect.MapMaker;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.record.RecordView;
@@ -52,11 +53,13 @@ public record RecoveryPoint(
                         .filter(job -> isBackup(job, nowMicros))
                         .map(JobRecord::client)
                         .collect(Collectors.toSet());
+        boolean twoSites = !lookup.state().hasOneSite();
         Map<UUID, RecoveryPoint> points = new HashMap<>();
         for (Client client : lookup.clients()) {
             UUID id = client.id();
             target(lookup, client)
-                    .map(target -> of(lookup, client, target, busy.contains(id), nowMicros))
+                    .map(target ->
+                            of(lookup, client, target, twoSites, busy.contains(id), nowMicros))
                     .ifPresent(point -> points.put(id, point));
         }
         return points;
@@ -75,19 +78,42 @@ public record RecoveryPoint(
 
         Optional<JobRecord> green = Optional.empty();
 
-        History(RecordView lookup, Client client, long nowMicros) {
-            boolean atBothSites =
-                    !lookup.state().hasOneSite()
-                            && lookup.policy(client).greenAt() == PolicyResource.GreenAt.DR_DATA;
-            String source = client.view().sourcePath();
-            for (JobRecord job : lookup.state().jobsOf(client.id())) {
+        private final Question question;
+
+        /** All that it depends on beside the jobs, and beside the time where one is dated in the future. */
+        private record Question(String source, boolean atBothSites) {}
+
+        /** For as long as a record has this very list of a client's jobs: the scheduler asks each second. */
+        private static final Map<List<JobRecord>, History> READ =
+                new MapMaker().weakKeys().makeMap();
+
+        static History of(List<JobRecord> jobs, Question question, long nowMicros) {
+            if (jobs.isEmpty() || Moment.isToCome(jobs.getFirst().openedMicros(), nowMicros)) {
+                return new History(jobs, question, nowMicros);
+            }
+            History known = READ.get(jobs);
+            if (known == null || !known.question.equals(question)) {
+                known = new History(jobs, question, nowMicros);
+                READ.put(jobs, known);
+            }
+            return known;
+        }
+
+        private History(List<JobRecord> jobs, Question question, long nowMicros) {
+            this.question = question;
+            for (JobRecord job : jobs) {
                 if (good.size() == SAMPLES && green.isPresent()) {
                     break;
                 }
                 if (isBackup(job, nowMicros)
                         && job.state() != JobState.OPEN
-                        && job.job().pairs().getFirst().input().location().equals(source)) {
-                    add(job, !atBothSites || job.isProtected());
+                        && job.job()
+                                .pairs()
+                                .getFirst()
+                                .input()
+                                .location()
+                                .equals(question.source())) {
+                    add(job, !question.atBothSites() || job.isProtected());
                 }
             }
         }
@@ -128,8 +154,19 @@ public record RecoveryPoint(
     }
 
     private static RecoveryPoint of(
-            RecordView lookup, Client client, Duration rpo, boolean busy, long nowMicros) {
-        History history = new History(lookup, client, nowMicros);
+            RecordView lookup,
+            Client client,
+            Duration rpo,
+            boolean twoSites,
+            boolean busy,
+            long nowMicros) {
+        boolean atBothSites =
+                twoSites && lookup.policy(client).greenAt() == PolicyResource.GreenAt.DR_DATA;
+        History history =
+                History.of(
+                        lookup.state().jobsOf(client.id()),
+                        new History.Question(client.view().sourcePath(), atBothSites),
+                        nowMicros);
         List<JobRecord> good = history.good;
         long takes = history.takes();
         long target = micros(rpo);

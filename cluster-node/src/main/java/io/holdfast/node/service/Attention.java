@@ -12,9 +12,9 @@ import io.holdfast.node.record.RecordView;
 import io.holdfast.node.site.PeerWatch;
 import io.holdfast.node.site.SiteController;
 import io.holdfast.node.stores.Shipping;
+import io.holdfast.node.view.ClientFacts;
 import io.holdfast.node.view.Needs;
 import io.holdfast.node.view.Needs.Fact;
-import io.holdfast.node.view.ScheduledBackups;
 import io.holdfast.replication.site.MachineReport;
 import io.holdfast.replication.site.SiteDescription;
 import io.holdfast.replication.state.ClusterState;
@@ -101,7 +101,7 @@ public final class Attention {
                 .forEach(facts::add);
         machines(facts, state);
         RecordView lookup = RecordView.in(state);
-        facts.addAll(ScheduledBackups.facts(lookup, clock.instant()));
+        facts.addAll(ClientFacts.of(lookup, clock.instant()));
         alarms.alarms()
                 .forEach(a ->
                         facts.add(

@@ -1,5 +1,6 @@
 package io.holdfast.node.service;
 
+import com.google.common.collect.MapMaker;
 import io.holdfast.agent.files.FileScanner;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
@@ -34,6 +35,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The resource DB, as the leader writes it. Nothing unreadable is ever stored. Thread-safe. */
 final class ResourceService {
+    /** For as long as a record has this very list of the resources of a type. */
+    private static final Map<List<VersionedResource>, List<ResourceView>> VIEWS =
+            new MapMaker().weakKeys().makeMap();
+
     /** What a change of retention ends within that time is told. */
     private static final Duration AHEAD = Duration.ofDays(7);
 
@@ -55,17 +60,22 @@ final class ResourceService {
     List<ResourceView> resources(@Nullable String type) {
         ClusterState state = log.state();
         try {
-            return (type == null ? state.resources() : state.resources(ResourceView.typeOf(type)))
-                    .stream()
-                            .sorted(
-                                    Comparator.comparing(
-                                                    (VersionedResource r) -> r.resource().type())
-                                            .thenComparing(r -> r.resource().name()))
-                            .map(r -> Invitation.shown(r.resource(), r.version()))
-                            .toList();
+            return type == null
+                    ? views(state.resources())
+                    : VIEWS.computeIfAbsent(
+                            state.resources(ResourceView.typeOf(type)), ResourceService::views);
         } catch (FormatException e) {
             throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
         }
+    }
+
+    private static List<ResourceView> views(List<VersionedResource> resources) {
+        return resources.stream()
+                .sorted(
+                        Comparator.comparing((VersionedResource r) -> r.resource().type())
+                                .thenComparing(r -> r.resource().name()))
+                .map(r -> Invitation.shown(r.resource(), r.version()))
+                .toList();
     }
 
     List<ClientView> clients() {

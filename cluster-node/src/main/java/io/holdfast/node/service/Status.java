@@ -38,12 +38,12 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -120,7 +120,12 @@ public final class Status {
     // ---------------------------------------------------------------- status
 
     StatusView status() {
+        RecordView before = RecordView.in(log.state());
+        var stores = CompletableFuture.supplyAsync(() -> stores(before), asking);
+        var catalogs = CompletableFuture.supplyAsync(() -> catalogs(before), asking);
         watch.round();
+        // The rest is told as of the moment when these have answered.
+        CompletableFuture.allOf(stores, catalogs).join();
         ClusterState state = log.state();
         RecordView lookup = RecordView.in(state);
         SiteController c = controller();
@@ -155,8 +160,8 @@ public final class Status {
                 log.appliedIndex(),
                 log.protectedIndex(),
                 members(record, leader),
-                stores(lookup),
-                catalogs(lookup),
+                stores.join(),
+                catalogs.join(),
                 clients(lookup, active),
                 state.openJobs().size(),
                 unprotected.size(),
@@ -324,14 +329,7 @@ public final class Status {
 
     /** The stores of both sites, each once; asks them. One that is silent for two seconds is not reachable. */
     public List<StatusView.Store> stores() {
-        RecordView lookup = RecordView.in(log.state());
-        Map<String, StatusView.Store> all = new LinkedHashMap<>();
-        for (Site where : List.of(Site.LOCAL, Site.DR)) {
-            Peers.at(lookup, lookup.devices().stream().map(DeviceResource::storage).toList(), where)
-                    .forEach(at -> all.put(at.toString(), silent(where, at)));
-        }
-        stores(lookup).forEach(store -> all.put(store.endpoint(), store));
-        return List.copyOf(all.values());
+        return stores(RecordView.in(log.state()));
     }
 
     private static StatusView.Store silent(Site where, Endpoint at) {
@@ -340,16 +338,10 @@ public final class Status {
 
     private List<StatusView.Store> stores(RecordView lookup) {
         List<Map.Entry<StatusView.Store, Callable<StatusView.Store>>> questions = new ArrayList<>();
-        // Several devices may be on one storage.
-        for (Endpoint storage :
-                lookup.devices().stream().map(DeviceResource::storage).distinct().toList()) {
-            for (Site where : List.of(Site.LOCAL, Site.DR)) {
-                lookup.at(storage, where)
-                        .ifPresent(endpoint ->
-                                questions.add(
-                                        Map.entry(
-                                                silent(where, endpoint),
-                                                () -> store(where, endpoint))));
+        List<Endpoint> storages = lookup.devices().stream().map(DeviceResource::storage).toList();
+        for (Site where : List.of(Site.LOCAL, Site.DR)) {
+            for (Endpoint at : Peers.at(lookup, storages, where)) {
+                questions.add(Map.entry(silent(where, at), () -> store(where, at)));
             }
         }
         return ask(questions);

@@ -134,7 +134,7 @@ class HistoryTest {
                 () -> cluster.state(),
                 this::at,
                 this::stores,
-                JobRecord::isProtected,
+                () -> JobRecord::isProtected,
                 _ -> true,
                 Stream::empty,
                 clock);

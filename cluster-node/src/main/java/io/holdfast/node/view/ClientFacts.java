@@ -1,0 +1,36 @@
+package io.holdfast.node.view;
+
+import com.google.common.collect.MapMaker;
+import io.holdfast.node.api.Glance;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.node.view.Needs.Fact;
+import io.holdfast.replication.state.ClusterState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * {@link ScheduledBackups#facts}, which looks at every client. Pages share one answer while the record stays as it is; so
+ * they learn what the clock alone brings, a backup that is late, up to half a minute later than a command does. Thread-safe.
+ */
+public final class ClientFacts {
+    private static final Duration KEPT = Duration.ofSeconds(30);
+    private static final Map<ClusterState, Found> FOUND = new MapMaker().weakKeys().makeMap();
+
+    private record Found(Instant at, List<Fact> facts) {}
+
+    private ClientFacts() {}
+
+    /** Of each client that is not retired. */
+    public static List<Fact> of(RecordView lookup, Instant now) {
+        Found found = FOUND.get(lookup.state());
+        if (found == null
+                || !Glance.isCurrent()
+                || Duration.between(found.at(), now).abs().compareTo(KEPT) >= 0) {
+            found = new Found(now, List.copyOf(ScheduledBackups.facts(lookup, now)));
+            FOUND.put(lookup.state(), found);
+        }
+        return found.facts();
+    }
+}
