@@ -2,10 +2,12 @@ package io.holdfast.node.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.node.api.Glance;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.view.ClientFacts;
 import io.holdfast.node.view.Needs;
 import io.holdfast.node.view.ScheduledBackups;
 import io.holdfast.replication.state.JobRecord;
@@ -24,6 +26,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -98,6 +101,27 @@ class RecoveryPointTest {
                 .contains("future-backup");
         assertThat(ScheduledBackups.clients(cluster.lookup(), then).getFirst().lastBackup())
                 .isEqualTo(Moment.of(since));
+    }
+
+    @Test
+    void aPageLearnsOfAMissedTargetWithinHalfAMinuteAndACommandAtOnce() {
+        cluster.complete(backup(1, Duration.ofMinutes(1)));
+        Instant missed = Instant.EPOCH.plus(point().sinceMicros(), ChronoUnit.MICROS).plus(TARGET);
+        String name = cluster.lookup().client(TestCluster.CRIT).orElseThrow().view().name();
+        Predicate<Instant> command =
+                at ->
+                        ClientFacts.of(cluster.lookup(), at).stream()
+                                .anyMatch(fact ->
+                                        fact instanceof Needs.Fact.Rpo rpo
+                                                && rpo.client().equals(name));
+        Predicate<Instant> page = at -> Glance.at(() -> command.test(at));
+
+        assertThat(page).rejects(missed.minusSeconds(1)).rejects(missed.plusSeconds(1));
+        assertThat(page).accepts(missed.plusSeconds(29));
+        assertThat(command).rejects(missed.minusSeconds(1)).accepts(missed.plusSeconds(1));
+
+        cluster.complete(backup(2, Duration.ofMinutes(1)));
+        assertThat(page).rejects(missed.plusSeconds(2));
     }
 
     /** Somebody saves his own folder every hour. */
