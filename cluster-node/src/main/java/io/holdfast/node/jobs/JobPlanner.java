@@ -13,6 +13,7 @@ import io.holdfast.agent.proto.v1.Told;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.record.Owners;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
@@ -64,6 +65,7 @@ public final class JobPlanner {
 
     private static final Positional DRY_RUN = new Positional("dry-run");
     private static final Positional NUMERIC_OWNERS = new Positional("numeric-owners");
+    private static final Positional UNPRIVILEGED = new Positional("unprivileged");
 
     /** The catalog's field for a piece of which {@code dataPiece} is only the folder that its sources are in. */
     public static final String SOURCES = "sources";
@@ -248,6 +250,10 @@ public final class JobPlanner {
         }
         if (numericOwners) {
             params.add(NUMERIC_OWNERS);
+        }
+        if (Owners.jobId(job, target.id()).equals(job) && !folder.equals(row.dataPiece())) {
+            // A data owner's copy would bring back, for all users, programs that were mended since.
+            params.add(UNPRIVILEGED);
         }
         List<String> wanted = inPiece(row.dataPiece(), include);
         if (from != null && !from.isEmpty()) {

@@ -11,10 +11,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class AttributeWriter {
     private final JobMonitor monitor;
     private final Owners owners;
+    private final boolean unprivileged;
     private final boolean root = Posix.isRoot();
     private final AtomicBoolean ownersTold = new AtomicBoolean();
 
-    AttributeWriter(JobMonitor monitor, Owners owners) {
+    AttributeWriter(JobMonitor monitor, Owners owners, boolean unprivileged) {
+        this.unprivileged = unprivileged;
         this.monitor = monitor;
         this.owners = owners;
     }
@@ -36,10 +38,18 @@ final class AttributeWriter {
         if (existed) {
             dropAcls(fd, path, attributes);
         }
+        boolean strips = unprivileged && entry.type() == ManifestEntry.Type.FILE;
         // From the end: those of users first, which need a permission that the lists may take away.
-        attributes.xattrs().reversed().forEach((name, value) -> xattr(fd, path, name, value));
+        attributes
+                .xattrs()
+                .reversed()
+                .forEach((name, value) -> {
+                    if (!strips || !name.equals(Privileged.CAPABILITIES)) {
+                        xattr(fd, path, name, value);
+                    }
+                });
         if (entry.type() != ManifestEntry.Type.SYMLINK) {
-            Posix.fchmod(fd, attributes.mode(), path);
+            Posix.fchmod(fd, attributes.mode() & ~(strips ? Privileged.SET_UID_OR_GID : 0), path);
         }
         Posix.futimens(fd, attributes.modified(), path);
     }

@@ -255,14 +255,11 @@ public final class BackupJob {
     static Path source(Spec spec, JobMonitor monitor) throws IOException {
         Path named = PathBytes.path(spec.source());
         try {
-            // After a symlink, ".." leads to the parent of where that leads.
-            boolean leadsElsewhere =
-                    Files.isSymbolicLink(named) || !named.normalize().equals(named);
-            Path real = leadsElsewhere ? named.toRealPath() : named;
-            if (!real.equals(named)) {
+            Path real = Symlinks.realSource(named, new FileScanner(spec.rules()));
+            if (!real.equals(named)
+                    && (Files.isSymbolicLink(named) || !named.normalize().equals(named))) {
                 monitor.info(spec.source(), "stands for " + real + ", which is backed up");
             }
-            new FileScanner(spec.rules()).stat(Posix.AT_FDCWD, PathBytes.of(real));
             return real;
         } catch (NoSuchFileException e) {
             throw new JobFailed(

@@ -29,6 +29,8 @@ public final class FilesMethod implements Method {
     /** For a restore from a rescue system, whose users are not those of the disk that it fills. */
     private static final String NUMERIC_OWNERS = "numeric-owners";
 
+    private static final String UNPRIVILEGED = "unprivileged";
+
     /** A path in the input's location, to which the backup keeps; may come several times. */
     private static final String SOURCE = "source";
 
@@ -67,9 +69,9 @@ public final class FilesMethod implements Method {
 
     @Override
     public Parameters targetParameters() {
-        // Of all but numeric-owners, a node puts the meaning into the order's fields as well.
+        // Of all but numeric-owners and unprivileged, a node also fills the order's fields.
         return new Parameters(
-                List.of("overwrite", "dry-run", NUMERIC_OWNERS),
+                List.of("overwrite", "dry-run", NUMERIC_OWNERS, UNPRIVILEGED),
                 List.of("overwrite", "from", "include", "without"));
     }
 
@@ -165,6 +167,7 @@ public final class FilesMethod implements Method {
                         what.getIncludeList(),
                         overwrite(what),
                         output.has(NUMERIC_OWNERS),
+                        output.has(UNPRIVILEGED),
                         workers);
         return (storage, monitor) -> {
             if (what.getDryRun()) {

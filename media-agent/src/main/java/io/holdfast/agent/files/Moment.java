@@ -87,6 +87,13 @@ final class Moment implements AutoCloseable {
                 : PathBytes.of(source);
     }
 
+    /** Opens {@link #pathOf} the source, or the folder that it is in. */
+    int open(byte[] folder, int flags) throws Posix.Failure {
+        return joints.get(ByteBuffer.wrap(TOP)) instanceof Held
+                ? Posix.openat(Posix.AT_FDCWD, folder, flags, 0)
+                : Symlinks.openReal(folder, flags);
+    }
+
     /** Whether the folder at this path is not the one that its parent has under its name. */
     boolean isJoint(byte[] path) {
         return !joints.isEmpty() && joints.containsKey(ByteBuffer.wrap(path));

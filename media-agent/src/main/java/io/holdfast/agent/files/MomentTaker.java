@@ -55,15 +55,12 @@ final class MomentTaker {
         this.scanner = new FileScanner(spec.rules());
         this.mounts = MountTable.read();
         boolean oneFile = !Files.isDirectory(source, LinkOption.NOFOLLOW_LINKS);
-        this.base = (oneFile ? source.resolveSibling("") : source).toRealPath();
+        this.base = oneFile ? source.resolveSibling("") : source;
         List<byte[]> several = spec.sources().stream().map(TargetFolders::utf8).toList();
         byte[] file = oneFile ? PathBytes.name(source) : TOP;
         this.named = oneFile || several.isEmpty() ? List.of(file) : several;
         this.sources = new Include(oneFile ? named : several);
-        this.moment =
-                new Moment(
-                        Posix.openat(Posix.AT_FDCWD, PathBytes.of(base), Posix.O_DIRECTORY, 0),
-                        file);
+        this.moment = new Moment(Symlinks.openReal(PathBytes.of(base), Posix.O_DIRECTORY), file);
     }
 
     /**

@@ -12,7 +12,8 @@ import io.holdfast.chunk.ManifestEntry;
 public record Privileged(long programs, long devices) {
     static final Privileged NONE = new Privileged(0, 0);
 
-    private static final int SET_UID_OR_GID = 06000;
+    static final int SET_UID_OR_GID = 06000;
+    static final String CAPABILITIES = "security.capability";
 
     /** These, and {@code entry} if it is such a thing. */
     Privileged with(ManifestEntry entry) {
@@ -25,7 +26,7 @@ public record Privileged(long programs, long devices) {
 
     private static boolean givesRights(ManifestEntry file) {
         return (file.attributes().mode() & SET_UID_OR_GID) != 0
-                || file.attributes().xattrs().containsKey("security.capability");
+                || file.attributes().xattrs().containsKey(CAPABILITIES);
     }
 
     /** What an operator is told of a piece that the client's own keys do not open; empty when there is nothing. */

@@ -68,6 +68,7 @@ public final class RestoreJob {
      * @param include paths below the piece's root; empty for everything
      * @param overwrite what becomes of what the target holds
      * @param numericOwners whether users and groups keep the numbers of the backup, whatever their names
+     * @param unprivileged whether files lose set-uid, set-gid and capabilities
      * @param workers threads that write; each holds about 10 MB
      */
     @SuppressWarnings("ArrayRecordComponent") // paths are bytes
@@ -80,6 +81,7 @@ public final class RestoreJob {
             List<String> include,
             Overwrite overwrite,
             boolean numericOwners,
+            boolean unprivileged,
             int workers) {
         /** Copies the list. */
         public Spec {
@@ -95,7 +97,7 @@ public final class RestoreJob {
                 List<String> include,
                 Overwrite overwrite,
                 int workers) {
-            this(job, piece, pieceHeader, target, "", include, overwrite, false, workers);
+            this(job, piece, pieceHeader, target, "", include, overwrite, false, false, workers);
         }
     }
 

@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
 final class TargetFolders extends OpenFolders {
     private static final int OTHERS = 0077;
     private static final int S_ISGID = 02000;
-    private static final int MOST_LINKS = 40;
-    private static final int STEP = Posix.O_DIRECTORY | Posix.O_NOFOLLOW | Posix.O_PATH;
     private static final byte[] HERE = {};
 
     private final Supplier<byte[]> temporaryNames;
@@ -45,8 +43,7 @@ final class TargetFolders extends OpenFolders {
 
     /**
      * Opens the folder that is to be the target, step by step, and makes what is missing of it. On the
-     * way it follows symlinks of root and of this user alone: anybody else could lead a restore
-     * wherever he likes.
+     * way it follows only {@link Symlinks} that no other user can have put there.
      *
      * @param path absolute
      * @param makes whether what is missing is made; else that fails with ENOENT
@@ -59,18 +56,19 @@ final class TargetFolders extends OpenFolders {
 
     /** The same, and tells {@code route} where the path leads, also when its end is missing. */
     static int openTarget(byte[] path, boolean makes, TargetRoute route) throws IOException {
-        int user = Posix.user();
         Deque<byte[]> names = new ArrayDeque<>();
         addNames(names, path);
         int links = 0;
+        boolean guarded = true;
         int at = openRoot();
         try {
             while (!names.isEmpty()) {
                 byte[] name = names.element();
                 FileScanner.Stat stat = makes ? statOrMake(at, name, route) : Posix.stat(at, name);
                 names.pop();
+                guarded &= Symlinks.isGuarded(Posix.fstat(at, HERE), stat);
                 if (stat.type() == ManifestEntry.Type.SYMLINK) {
-                    if (stat.uid() != 0 && stat.uid() != user || ++links > MOST_LINKS) {
+                    if (!guarded || !Symlinks.isOurs(stat) || ++links > Symlinks.MOST) {
                         throw new JobFailed(
                                 "Target "
                                         + PathBytes.text(path)
@@ -78,6 +76,9 @@ final class TargetFolders extends OpenFolders {
                                         + PathBytes.text(name)
                                         + " of user "
                                         + Integer.toUnsignedString(stat.uid())
+                                        + (guarded
+                                                ? ""
+                                                : ", in a place that other users can change")
                                         + "; nothing was restored. Name the folder that is meant");
                     }
                     byte[] leadsTo = Posix.readlinkat(at, name);
@@ -89,7 +90,7 @@ final class TargetFolders extends OpenFolders {
                     }
                     addNames(names, leadsTo);
                 } else {
-                    int next = Posix.openat(at, name, STEP, 0);
+                    int next = Posix.openat(at, name, Symlinks.STEP, 0);
                     Posix.close(at);
                     at = next;
                     route.enter(name);
@@ -105,7 +106,7 @@ final class TargetFolders extends OpenFolders {
     }
 
     private static int openRoot() throws Posix.Failure {
-        return Posix.openat(Posix.AT_FDCWD, utf8("/"), STEP, 0);
+        return Posix.openat(Posix.AT_FDCWD, utf8("/"), Symlinks.STEP, 0);
     }
 
     private static FileScanner.Stat statOrMake(int folder, byte[] name, TargetRoute route)
@@ -124,7 +125,7 @@ final class TargetFolders extends OpenFolders {
     }
 
     /** Puts the names of a path before those that are there. */
-    private static void addNames(Deque<byte[]> names, byte[] path) {
+    static void addNames(Deque<byte[]> names, byte[] path) {
         int to = path.length;
         for (int i = path.length - 1; i >= -1; i--) {
             if (i < 0 || path[i] == '/') {

@@ -164,11 +164,7 @@ final class TreeReader implements PieceWriter.Source {
 
     private int openSource(byte[] folder, int flags) throws IOException {
         try {
-            return Posix.openat(
-                    Posix.AT_FDCWD,
-                    folder.length == 0 ? TargetFolders.utf8("/") : folder,
-                    flags,
-                    0);
+            return moment.open(folder, flags);
         } catch (Posix.Failure e) {
             throw new JobFailed(
                     "Source "

@@ -91,7 +91,7 @@ final class TreeWriter {
         this.spec = state.spec();
         this.monitor = state.monitor();
         this.owners = new Owners(spec.numericOwners(), monitor);
-        this.attributes = new AttributeWriter(monitor, owners);
+        this.attributes = new AttributeWriter(monitor, owners, spec.unprivileged());
         this.flags = new FlagWriter(state);
         this.queue =
                 new WriteQueue(

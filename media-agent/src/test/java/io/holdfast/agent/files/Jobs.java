@@ -121,6 +121,7 @@ final class Jobs {
                                 include,
                                 Overwrite.REFUSE,
                                 false,
+                                false,
                                 2),
                         found -> found.open(keys),
                         storage,

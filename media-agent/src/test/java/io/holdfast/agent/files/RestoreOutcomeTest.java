@@ -1,6 +1,7 @@
 package io.holdfast.agent.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.holdfast.agent.method.Method;
@@ -33,10 +34,15 @@ class RestoreOutcomeTest {
     }
 
     private String message(Path target, RestoreOrder.Builder order) throws Exception {
+        return message("", target, order);
+    }
+
+    private String message(String parameters, Path target, RestoreOrder.Builder order)
+            throws Exception {
         ChunkId piece = jobs.backup(source, false, BackupJob.Hook.NONE).pieceHeader();
         Method.Restore restore =
                 new Method.Restore(
-                        Identifier.parse("127.0.0.1:1?WRITE?" + target),
+                        Identifier.parse("127.0.0.1:1?WRITE" + parameters + "?" + target),
                         UUID.randomUUID(),
                         jobs.piece,
                         piece,
@@ -81,6 +87,16 @@ class RestoreOutcomeTest {
         }
         assertThat(Files.getAttribute(dir.resolve("other/uid"), "unix:mode")).isEqualTo(0104755);
         assertThat(message(dir.resolve("own"), RestoreOrder.newBuilder())).isEmpty();
+
+        Path copy = dir.resolve("copy");
+        assertThat(message(":unprivileged", copy, RestoreOrder.newBuilder())).isEmpty();
+        assertThat(Files.getAttribute(copy.resolve("uid"), "unix:mode")).isEqualTo(0100755);
+        assertThat(Files.getAttribute(copy.resolve("gid"), "unix:mode")).isEqualTo(0100755);
+        assertThat(Files.getAttribute(copy.resolve("team"), "unix:mode")).isEqualTo(042775);
+        assertThatThrownBy(() ->
+                        Posix.lgetxattr(
+                                PathBytes.of(copy.resolve("ping")), Privileged.CAPABILITIES))
+                .isInstanceOf(Posix.Failure.class);
     }
 
     @Test

@@ -1,0 +1,134 @@
+package io.holdfast.agent.files;
+
+import io.holdfast.agent.files.FileScanner.Stat;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.chunk.ManifestEntry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * Which symlinks on the way to a source or a target an agent follows. A user who can put one there would choose what root
+ * reads or writes. He need not own it for that: he can move a link of root's, or a folder that holds one, wherever he may write.
+ */
+final class Symlinks {
+    /** On one path, as in Linux. */
+    static final int MOST = 40;
+
+    private static final int STICKY = 01000;
+    private static final int OTHERS_WRITE = 0022;
+
+    /** How a folder on the way is opened. */
+    static final int STEP = Posix.O_DIRECTORY | Posix.O_NOFOLLOW | Posix.O_PATH;
+
+    private Symlinks() {}
+
+    /** Whether it is root's, or this process' own user's. */
+    static boolean isOurs(Stat file) {
+        return file.uid() == 0 || file.uid() == Posix.user();
+    }
+
+    /** Whether no other user can have put {@code entry} into {@code folder}. */
+    static boolean isGuarded(Stat folder, Stat entry) {
+        return isOurs(folder)
+                && ((folder.mode() & OTHERS_WRITE) == 0
+                        || (folder.mode() & STICKY) != 0 && isOurs(entry));
+    }
+
+    /** A symlink that another user may have put there, with its owner and that of its folder. */
+    private record Doubt(Path link, int owner, int host) {
+        boolean mayLeadTo(Stat end) {
+            return !isOurs(end) && (end.uid() == owner || end.uid() == host);
+        }
+    }
+
+    /**
+     * The path of a source without any symlink. One that another user may have put on the way must lead to what is that user's
+     * own, as {@code current -> releases/5} does.
+     *
+     * @param named absolute
+     * @throws JobFailed when it leads anywhere else
+     */
+    static Path realSource(Path named, FileScanner scanner) throws IOException {
+        Deque<Path> names = new ArrayDeque<>();
+        push(names, named);
+        List<Doubt> doubts = new ArrayList<>();
+        Path at = named.getRoot();
+        boolean guarded = true;
+        int links = 0;
+        while (!names.isEmpty()) {
+            Path next = at.resolve(names.pop()).normalize();
+            Stat folder = stat(scanner, at);
+            Stat entry = stat(scanner, next);
+            guarded &= isGuarded(folder, entry);
+            if (entry.type() != ManifestEntry.Type.SYMLINK) {
+                at = next;
+                continue;
+            }
+            if (++links > MOST) {
+                throw new JobFailed(
+                        "Source "
+                                + named
+                                + " leads through symlinks without end; nothing was backed up");
+            }
+            if (!guarded || !isOurs(entry)) {
+                doubts.add(new Doubt(next, entry.uid(), folder.uid()));
+            }
+            Path leadsTo = Files.readSymbolicLink(next);
+            push(names, leadsTo);
+            if (leadsTo.isAbsolute()) {
+                at = named.getRoot();
+                guarded = true;
+            }
+        }
+        Stat end = stat(scanner, at);
+        for (Doubt doubt : doubts) {
+            if (!doubt.mayLeadTo(end)) {
+                throw new JobFailed(
+                        "Source "
+                                + named
+                                + " leads through the symlink "
+                                + doubt.link()
+                                + ", which a user can change, to what is not that user's; nothing was backed up."
+                                + " If that is meant, name the real folder as the client's source");
+            }
+        }
+        return at;
+    }
+
+    private static void push(Deque<Path> names, Path path) {
+        for (int i = path.getNameCount() - 1; i >= 0; i--) {
+            names.push(path.getName(i));
+        }
+    }
+
+    private static Stat stat(FileScanner scanner, Path path) throws IOException {
+        return scanner.stat(Posix.AT_FDCWD, PathBytes.of(path));
+    }
+
+    /**
+     * Opens a folder by a path that had no symlink, and fails where it has one by now.
+     *
+     * @param real absolute
+     * @return its descriptor; the caller closes it
+     */
+    static int openReal(byte[] real, int flags) throws Posix.Failure {
+        int at = Posix.openat(Posix.AT_FDCWD, TargetFolders.utf8("/"), STEP, 0);
+        try {
+            Deque<byte[]> names = new ArrayDeque<>();
+            TargetFolders.addNames(names, real);
+            for (byte[] name : names) {
+                int next = Posix.openat(at, name, STEP, 0);
+                Posix.close(at);
+                at = next;
+            }
+            return Posix.openat(at, TargetFolders.utf8("."), flags, 0);
+        } finally {
+            Posix.close(at);
+        }
+    }
+}
