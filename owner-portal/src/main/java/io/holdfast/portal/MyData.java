@@ -121,8 +121,8 @@ public record MyData(List<Card> all, Map<UUID, Row> jobs, int skip) {
                 + (open == 0
                         ? ""
                         : " "
-                                + Words.count(open, "restore test")
+                                + Words.count(open)
                                 + (open == 1 ? " is" : " are")
-                                + " waiting for you.");
+                                + " not certified yet.");
     }
 }

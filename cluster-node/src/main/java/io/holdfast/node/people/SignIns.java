@@ -37,6 +37,9 @@ public final class SignIns {
     /** At a portal, by name: the address is the portal's word, and a stolen one would name a new one each time. */
     private final Tries names = new Tries(FREE_AT_PORTAL);
 
+    /** The same of names that nobody has, so that no answer tells them apart; apart, or they would push the others out. */
+    private final Tries madeUp = new Tries(FREE_AT_PORTAL);
+
     /** By account: only who has its password can add to them. */
     private final Tries codes = new Tries(Throttle.FREE);
 
@@ -86,14 +89,15 @@ public final class SignIns {
                         .filter(a -> a.way().hasPassword() && (!atPortal || a.isOwner()));
         Optional<String> known =
                 notes.read("browser of " + name, browser).map(note -> note.word(0));
-        // Only names that somebody has: else made-up ones would push these out of the count.
-        boolean counted = atPortal && known.isEmpty() && account.isPresent();
+        String source = known.orElse(Throttle.source(from));
         try {
-            if (counted) {
-                var _ = names.begin(name, notes.clock().instant());
+            if (atPortal && known.isEmpty()) {
+                // What its own address may not try does not count against a name.
+                throttle.requireTurn(source, name);
+                var _ = (account.isPresent() ? names : madeUp).begin(name, notes.clock().instant());
             }
             Seal opener =
-                    opener(known.orElse(Throttle.source(from)), name, account, password)
+                    opener(source, name, account, password)
                             .orElseThrow(() -> new Denied("Name and password do not match."));
             Account own = account.orElseThrow();
             names.forget(name);

@@ -62,6 +62,12 @@ final class Throttle {
         }
     }
 
+    /** Counts nothing. @throws Denied when this source would have to wait */
+    void requireTurn(String source, String name) throws Denied {
+        var _ = byName.wrong(source + " " + name, clock.instant());
+        var _ = bySource.wrong(source, clock.instant());
+    }
+
     private synchronized int begin(String source, String both) throws Denied {
         var _ = byName.begin(both, clock.instant());
         try {

@@ -25,6 +25,16 @@ final class Tries {
 
     /** Begins a try, and says how many wrong ones were before it. @throws Denied when it is too early; that does not count */
     synchronized int begin(String key, Instant now) throws Denied {
+        int wrong = wrong(key, now);
+        counts.putLast(key, new Count(wrong + 1, now));
+        if (counts.size() > KEYS) {
+            counts.pollFirstEntry();
+        }
+        return wrong;
+    }
+
+    /** The same without beginning one. */
+    synchronized int wrong(String key, Instant now) throws Denied {
         Count count = counts.getOrDefault(key, new Count(0, now));
         Duration since = Duration.between(count.last(), now).abs();
         int wrong = since.compareTo(FORGOTTEN) > 0 ? 0 : count.wrong();
@@ -38,10 +48,6 @@ final class Tries {
                                 + " s, or at another node.",
                         true);
             }
-        }
-        counts.putLast(key, new Count(wrong + 1, now));
-        if (counts.size() > KEYS) {
-            counts.pollFirstEntry();
         }
         return wrong;
     }

@@ -109,8 +109,10 @@ public final class OwnerService implements OwnerApi {
         Optional<OwnerResource> owner =
                 Owners.of(state, state.resource(client.id()).orElseThrow().resource());
         Optional<Judgement> said = verdict.filter(v -> v.flaw() == null).map(Verdict::judgement);
+        // A test of another folder says nothing of what is backed up now.
         Optional<Moment> until =
                 said.filter(Judgement::satisfied)
+                        .filter(j -> j.test().source().equals(view.sourcePath()))
                         .map(j -> Verdicts.until(j.test().began().micros(), view));
         long judged = said.map(j -> j.test().began().micros()).orElse(0L);
         return new Owned(
@@ -126,7 +128,7 @@ public final class OwnerService implements OwnerApi {
                                         ? Certification.CERTIFIED
                                         : Certification.UNKNOWN)
                         .orElse(
-                                said.isPresent()
+                                said.filter(j -> !j.satisfied()).isPresent()
                                         ? Certification.NOT_CERTIFIED
                                         : Certification.UNKNOWN),
                 (int) Verdicts.life(view).toDays(),

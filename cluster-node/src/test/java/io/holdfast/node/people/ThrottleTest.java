@@ -1,6 +1,7 @@
 package io.holdfast.node.people;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.net.InetAddress;
 import java.time.Duration;
@@ -37,6 +38,15 @@ class ThrottleTest {
         assertThat(judged).isEqualTo(11);
         assertThat(throttle.attempt("desk", "ada", () -> Optional.of("in"))).contains("in");
         assertThat(isJudged("thief", "bob")).as("a neighbour at that address").isTrue();
+    }
+
+    @Test
+    void askingForItsTurnCountsNothing() throws Denied {
+        for (int i = 0; i < Throttle.FREE; i++) {
+            throttle.requireTurn("thief", "ada");
+            assertThat(isJudged("thief", "ada")).isTrue();
+        }
+        assertThatThrownBy(() -> throttle.requireTurn("thief", "ada")).isInstanceOf(Denied.class);
     }
 
     @Test
