@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * E            codec u8 || plain length u32 || raw bytes (codec 0) or one zstd frame (codec 1)
- * content key  HMAC-SHA-256(secret, header || E)     the client's secret for NODE and small DATA, else the domain's
+ * content key  HMAC-SHA-256(secret, header || E)     the domain's secret for DATA, the client's for NODE
  * frame        header || AES-256-GCM(content key, nonce 0, E), the header as associated data
  * id           SHA-256(frame)
  * </pre>
  *
- * <p>Equal large chunks of a domain give equal frames, so they are stored once. A content key depends on every
+ * <p>Equal chunks of a domain give equal frames, so they are stored once. A content key depends on every
  * byte that it seals and so seals one message: that makes the constant nonce safe. As what zstd writes is
  * part of a frame, its levels are part of the format (a golden file holds its output); another version of it
  * costs a second copy of what is read anew, and nothing else.
@@ -48,9 +48,6 @@ public final class Sealer implements AutoCloseable {
     /** From here on zstd's level is 2, which saves a twelfth of the store; below, level 1 does as well. */
     private static final int LARGE_BYTES = 16 << 10;
 
-    /** Up to here a chunk is its client's own. A chunk that tiny files share is never larger. */
-    private static final int OWN_BYTES = 32 << 10;
-
     /** Bytes given to the cipher at once: many small calls are compiled soon, few large ones never. */
     static final int STEP_BYTES = 4096;
 
@@ -58,7 +55,7 @@ public final class Sealer implements AutoCloseable {
 
     private final UUID domain;
     private final Mac data;
-    private final Mac own;
+    private final Mac node;
     private final Fingerprints fingerprints;
     private final MessageDigest sha256 = Frame.sha256();
     private final Compressor compressor = new Compressor();
@@ -75,7 +72,7 @@ public final class Sealer implements AutoCloseable {
     public Sealer(ClientKeys keys) {
         this.domain = keys.domain();
         this.data = keys.dataMac();
-        this.own = keys.nodeMac();
+        this.node = keys.nodeMac();
         this.fingerprints = new Fingerprints(keys);
         this.cleanable = CLEANER.register(this, compressor);
     }
@@ -96,19 +93,7 @@ public final class Sealer implements AutoCloseable {
         return fingerprints.of(plain, offset, length);
     }
 
-    /**
-     * Seals a chunk of file content as a backup does: a small one for this client alone. Small files hold what can be
-     * guessed, a PIN or a password among known lines, and no other client can seal a guess at them.
-     *
-     * @throws IllegalArgumentException for more than 4 MiB
-     */
-    public Sealed content(byte[] plain, int offset, int length) {
-        return length <= OWN_BYTES
-                ? seal(FrameKind.DATA, own, plain, offset, length, List.of())
-                : data(plain, offset, length);
-    }
-
-    /** Seals a chunk as every client of the domain would. @throws IllegalArgumentException for more than 4 MiB */
+    /** Seals a chunk of file content. @throws IllegalArgumentException for more than 4 MiB */
     public Sealed data(byte[] plain, int offset, int length) {
         return seal(FrameKind.DATA, data, plain, offset, length, List.of());
     }
@@ -120,7 +105,7 @@ public final class Sealer implements AutoCloseable {
      * @throws IllegalArgumentException for more than 4 MiB or 8192 children
      */
     public Sealed node(byte[] plain, List<ChunkId> children) {
-        return seal(FrameKind.NODE, own, plain, 0, plain.length, children);
+        return seal(FrameKind.NODE, node, plain, 0, plain.length, children);
     }
 
     private Sealed seal(

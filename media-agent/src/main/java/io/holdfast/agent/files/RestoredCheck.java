@@ -217,10 +217,8 @@ public final class RestoredCheck {
         /** Whether the chunker holds the bytes of this chunk. */
         private boolean isChunk(Reference wanted) throws IOException {
             Reference found =
-                    sealer.content(chunker.buffer(), chunker.offset(), chunker.length())
-                            .reference();
-            // Another version of zstd, or another secret, may have sealed it: then only the bytes
-            // tell.
+                    sealer.data(chunker.buffer(), chunker.offset(), chunker.length()).reference();
+            // Another version of zstd may have sealed it: then only the bytes tell.
             return found.equals(wanted)
                     || Arrays.equals(
                             plain(wanted),

@@ -151,7 +151,7 @@ final class ChunkSink implements AutoCloseable {
         if (same != null) {
             return new KnownChunk(same, fingerprint);
         }
-        Sealer.Sealed sealed = sealer.content(plain, offset, length);
+        Sealer.Sealed sealed = sealer.data(plain, offset, length);
         byte[] frame = sealed.frame();
         if (!batch.isEmpty()
                 && (batchBytes + frame.length > BATCH_BYTES || batch.size() == BATCH_CHUNKS)) {

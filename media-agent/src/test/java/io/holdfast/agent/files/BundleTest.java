@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.TestTree;
 import io.holdfast.agent.TreeDigest;
-import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.Timestamp;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,28 +36,6 @@ class BundleTest {
     void tinyFilesTakeFewFrames() throws Exception {
         assertRestored(jobs.backup(source, false, BackupJob.Hook.NONE), "target");
         assertThat(jobs.storage.puts).isLessThan(FILES / 5);
-    }
-
-    /** A thief who writes down the very same files gets other frames: no clock or disk confirms his guess. */
-    @Test
-    void anotherClientSharesNoFrameOfSmallFiles() throws Exception {
-        Files.write(
-                source.resolve("small"),
-                TestTree.random(-1, Bundle.MOST_FILES * Bundle.FILE_BYTES));
-        Jobs thief = new Jobs(Files.createDirectories(dir.resolve("thief")));
-        assertThat(shared(thief)).isEmpty();
-
-        Files.write(source.resolve("large"), TestTree.random(-2, 33 << 10));
-        assertThat(shared(thief)).hasSize(1);
-    }
-
-    private List<ChunkId> shared(Jobs other) throws Exception {
-        jobs.backup(source, false, BackupJob.Hook.NONE);
-        other.backup(source, false, BackupJob.Hook.NONE);
-        return other.storage.store.inventory().stream()
-                .map(ChunkStore.Tailed::id)
-                .filter(jobs.storage.store::holds)
-                .toList();
     }
 
     @Test
