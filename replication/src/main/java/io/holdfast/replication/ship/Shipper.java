@@ -560,7 +560,7 @@ public final class Shipper implements AutoCloseable {
             long before = 0;
             boolean waited = false;
             while (goOn() && System.nanoTime() - openedAt < options.sessionAge().toNanos()) {
-                if (turns.getAsLong() - askAt >= 0) {
+                if (!calm && turns.getAsLong() - askAt >= 0) {
                     ask();
                 }
                 List<ChunkStore.Tailed> batch = local.tail(sender.next(), options.batchFrames());
