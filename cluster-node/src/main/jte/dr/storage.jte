@@ -14,7 +14,7 @@
   <table>
     <thead><tr><th>Store</th><th class="num">Stored</th><th class="num">Free</th><th class="p2 barcell">Filled</th><th>Outlook</th></tr></thead>
     <tbody>@for(var store : model.stores())
-      <tr><td><b>${store.site()}</b><small>${store.endpoint()}</small></td>
+      <tr><td><b>${store.site()}</b><small class="nowrap">${store.endpoint()}</small></td>
         @if(store.reachable())
           !{long percent = Math.round(100.0 * store.packBytes() / Math.max(1, store.packBytes() + store.freeBytes()));}
           <td class="num">${Sizes.of(store.packBytes())}</td><td class="num">${Sizes.of(store.freeBytes())}</td>
