@@ -134,11 +134,6 @@ public interface ChunkStore extends AutoCloseable {
     /** What the store holds now. */
     Usage usage();
 
-    /** Whether its chunks go on to a bucket, so that it can take more than its disk has free. */
-    default boolean hasBucket() {
-        return false;
-    }
-
     /**
      * Frames and bytes held, and what there is room for.
      *
@@ -162,11 +157,6 @@ public interface ChunkStore extends AutoCloseable {
          */
         public long reservedBytes() {
             return Math.min(diskBytes / 20, MOST_RESERVED);
-        }
-
-        /** Free bytes that replication must leave, too: the node needs them to go on. */
-        public long nodeBytes() {
-            return reservedBytes() / 2;
         }
     }
 

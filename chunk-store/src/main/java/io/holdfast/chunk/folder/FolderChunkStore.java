@@ -266,11 +266,6 @@ public final class FolderChunkStore implements CollectedStore {
         return mover;
     }
 
-    @Override
-    public boolean hasBucket() {
-        return mover.isPresent();
-    }
-
     /** What clients have sent that the store held, in bytes. */
     long repeatedBytes() {
         return repeated.written();

@@ -31,7 +31,6 @@ import io.holdfast.node.rehearsal.Rehearsals;
 import io.holdfast.node.site.SiteController;
 import io.holdfast.node.stores.CatalogHome;
 import io.holdfast.node.stores.RecordCopier;
-import io.holdfast.node.stores.Shipping;
 import io.holdfast.node.stores.StorageMoves;
 import io.holdfast.node.stores.StoreCollectors;
 import io.holdfast.node.view.Needs.Fact;
@@ -121,7 +120,6 @@ final class DataServers {
     void serveStorage(
             FolderChunkStore store,
             Verifier verifier,
-            Shipping shipping,
             TlsMaterial tls,
             EpochGuard guard,
             UUID cluster,
@@ -139,7 +137,6 @@ final class DataServers {
                                 StorageLimits.DEFAULT.sessionIdle(
                                         config.collection().sessionIdle()),
                                 alarms));
-        service.leaveRoomAt(shipping::room);
         CollectorService collector =
                 own(
                         new CollectorService(

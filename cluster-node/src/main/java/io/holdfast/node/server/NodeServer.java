@@ -323,7 +323,6 @@ final class NodeServer implements AutoCloseable {
             data.serveStorage(
                     folder.get(),
                     own.verifier(),
-                    shipping,
                     storageTls.orElseThrow(),
                     guard,
                     cluster,

@@ -227,11 +227,6 @@ public final class Shipping implements AutoCloseable {
         return now == null ? Optional.empty() : Optional.of(now.status());
     }
 
-    /** The other site's store as it will be once all is shipped; empty where there is none, or while it is away. */
-    public Optional<ChunkStore.Usage> room() {
-        return Optional.ofNullable(shipper).flatMap(Shipper::room);
-    }
-
     /** In words, for the health check. */
     public String text() {
         return status().map(s ->

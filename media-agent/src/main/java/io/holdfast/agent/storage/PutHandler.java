@@ -10,9 +10,7 @@ import io.holdfast.agent.wire.Errors;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
-import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
@@ -35,13 +33,9 @@ final class PutHandler implements StreamObserver<PutFrames> {
     /** Answers that may wait until the sender has room: each takes thirty times its bytes in memory. */
     private static final int UNREAD_BYTES = 1024;
 
-    /** A client is small until it has sent this part of the other site's disk: the room there is kept for such. */
-    private static final int SMALL_PART = 100;
-
     private static final Set<Purpose> PURPOSES = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
 
     private final ChunkStore store;
-    private final Supplier<Optional<ChunkStore.Usage>> otherSite;
     private final ContextCheck check;
     private final Sessions sessions;
     private final Slots streams;
@@ -64,7 +58,6 @@ final class PutHandler implements StreamObserver<PutFrames> {
 
     PutHandler(
             ChunkStore store,
-            Supplier<Optional<ChunkStore.Usage>> otherSite,
             ContextCheck check,
             Sessions sessions,
             Slots streams,
@@ -72,7 +65,6 @@ final class PutHandler implements StreamObserver<PutFrames> {
             PeerIdentity peer,
             ServerCallStreamObserver<PutReply> replies) {
         this.store = store;
-        this.otherSite = otherSite;
         this.check = check;
         this.sessions = sessions;
         this.streams = streams;
@@ -149,7 +141,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
         ChunkStore.Usage usage = store.usage();
         long left = usage.freeBytes() - bytes;
         if (!agent) {
-            if (left < usage.nodeBytes()) {
+            if (left < usage.reservedBytes() / 2) {
                 throw new StoreException.Full(
                         "No space left on the storage's disk but what its node needs; see: holdfast"
                                 + " status");
@@ -172,35 +164,6 @@ final class PutHandler implements StreamObserver<PutFrames> {
                     "No room left for this client, which has sent very many chunks: the rest of the"
                             + " storage's index is kept for other clients. Servers with more memory"
                             + " (-Xmx) have more room; see: holdfast status");
-        }
-        Optional<ChunkStore.Usage> other = otherSite.get();
-        if (other.isPresent()) {
-            requireRoomAt(other.get(), session, frames, bytes);
-        }
-    }
-
-    /**
-     * All that a client stores goes to the other site, and when that store is full, nobody's backup is protected. Nobody
-     * is refused for what is lost anyway: where that store cannot take what waits for it, a backup here is better than none.
-     */
-    private static void requireRoomAt(
-            ChunkStore.Usage other, Sessions.Session session, int frames, long bytes)
-            throws StoreException.Full {
-        if (other.diskBytes() > 0
-                && other.freeBytes() >= other.nodeBytes()
-                && session.hasSent() > other.diskBytes() / SMALL_PART
-                && other.freeBytes() - bytes < session.leaves(other)) {
-            throw new StoreException.Full(
-                    "No space left for this client at the other site: what its store will have free,"
-                            + " once all is shipped, is kept for other clients. Grow that disk, or back"
-                            + " up less; see: holdfast storage list");
-        }
-        if (other.freeFrames() > 0
-                && Math.max(0, other.freeFrames() - frames) < session.leavesFrames(other)) {
-            throw new StoreException.Full(
-                    "No room left at the other site for this client, which has sent very many chunks:"
-                            + " the rest of that store's index is kept for other clients. Give its"
-                            + " server more memory (-Xmx)");
         }
     }
 

@@ -84,11 +84,6 @@ final class Sessions {
             share.sent(frames, bytes);
         }
 
-        /** Bytes that the client has sent, in all of its jobs since this process began. */
-        long hasSent() {
-            return share.bytes();
-        }
-
         /** Free bytes that the client must leave on the disk. */
         long leaves(ChunkStore.Usage usage) {
             return Math.max(usage.reservedBytes(), share.leavesBytes(usage.diskBytes()));
@@ -166,10 +161,6 @@ final class Sessions {
             bytes += moreBytes;
             dayFrames += more;
             dayBytes += moreBytes;
-        }
-
-        synchronized long bytes() {
-            return bytes;
         }
 
         /**

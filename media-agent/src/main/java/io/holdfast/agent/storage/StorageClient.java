@@ -338,8 +338,6 @@ public final class StorageClient {
                     reply.getFrameBytes(),
                     reply.getPacks(),
                     reply.getFreeBytes(),
-                    reply.getDiskBytes(),
-                    reply.getFreeFrames(),
                     new LogPosition(reply.getEndPack(), reply.getEndOffset()));
         } catch (FormatException e) {
             throw new RemoteException.Unknown("The storage's answer is malformed", e);

@@ -56,7 +56,6 @@ import java.time.InstantSource;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -132,7 +131,6 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private final Proofs proofs = new Proofs();
     private final BufferPool buffers;
     private final ScheduledExecutorService sweeper;
-    private volatile Supplier<Optional<ChunkStore.Usage>> otherSite = Optional::empty;
 
     /**
      * Serves {@code store}, which stays the caller's.
@@ -230,15 +228,6 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         sessions::expire, periodMillis, periodMillis, TimeUnit.MILLISECONDS);
     }
 
-    /**
-     * Makes clients leave room in the other site's store, too.
-     *
-     * @param usage of that store once it has all that this one has; empty while that is not known
-     */
-    public void leaveRoomAt(Supplier<Optional<ChunkStore.Usage>> usage) {
-        otherSite = usage;
-    }
-
     /** Ends all sessions. The store stays open. */
     @Override
     public void close() {
@@ -288,7 +277,6 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private StreamObserver<PutFrames> put(StreamObserver<PutReply> replies) {
         return new PutHandler(
                 store,
-                otherSite,
                 check,
                 sessions,
                 putStreams,
@@ -451,8 +439,6 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                                 .setFrameBytes(usage.frameBytes())
                                 .setPacks(usage.packs())
                                 .setFreeBytes(usage.freeBytes())
-                                .setDiskBytes(store.hasBucket() ? 0 : usage.diskBytes())
-                                .setFreeFrames(usage.freeFrames())
                                 .setEndPack(end.pack())
                                 .setEndOffset(end.offset())
                                 .build();

@@ -11,8 +11,6 @@ import java.util.UUID;
  * @param frameBytes of them
  * @param packs files that hold them
  * @param freeBytes of the file system below
- * @param diskBytes all of them; 0 where chunks go on to a bucket, and of an older program
- * @param freeFrames that its index has room for; 0 of an older program
  * @param end of the durable log
  */
 public record StoreStatus(
@@ -21,6 +19,4 @@ public record StoreStatus(
         long frameBytes,
         long packs,
         long freeBytes,
-        long diskBytes,
-        long freeFrames,
         LogPosition end) {}

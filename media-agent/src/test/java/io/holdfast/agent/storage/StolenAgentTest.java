@@ -46,7 +46,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -240,12 +239,7 @@ class StolenAgentTest extends StorageContract {
                         sign(backupTicket(2, "evil").setMaxBytes(most)));
         store.freeFrames = Sessions.FEW_FRAMES / 8;
         assertThat(refused(() -> putAll(evil, second, tiny), ErrorDetail.Code.FULL))
-                .hasMessageContaining("storage's index is kept for other clients");
-        store.freeFrames = 8 * Sessions.FEW_FRAMES;
-        otherSiteIs(new ChunkStore.Usage(Sessions.FEW_FRAMES, 0, 0, 0, 0, Sessions.FEW_FRAMES / 8));
-        assertThat(refused(() -> putAll(evil, second, tiny.subList(0, 1)), ErrorDetail.Code.FULL))
-                .hasMessageContaining("at the other site");
-        store.freeFrames = Sessions.FEW_FRAMES / 8;
+                .hasMessageContaining("is kept for other clients");
         StorageSession victims =
                 agent().openSession(
                                 new UUID(8, 3),
@@ -400,46 +394,6 @@ class StolenAgentTest extends StorageContract {
         refused(() -> putAll(node, session, frames), ErrorDetail.Code.FULL);
         store.freeBytes = 30_000;
         putAll(node, session, frames);
-    }
-
-    /** Says what the other site's store will have free, of a disk of 1,000,000 bytes. */
-    private void otherSiteHas(long freeBytes) {
-        otherSiteIs(new ChunkStore.Usage(0, 0, 0, freeBytes, 1_000_000, Integer.MAX_VALUE));
-    }
-
-    private void otherSiteIs(ChunkStore.Usage usage) {
-        service.leaveRoomAt(() -> Optional.of(usage));
-    }
-
-    @Test
-    void itLeavesOthersRoomAtTheOtherSite() throws Exception {
-        StorageSession session = open(backupTicket(1, "evil"));
-        StorageClient evil = evil();
-        otherSiteHas(300_000);
-        putAll(evil, session, List.of(TestFrames.data(1, 150_000)));
-        List<byte[]> frames = List.of(TestFrames.data(2, 1_000));
-        otherSiteHas(110_000);
-        putAll(evil, session, frames);
-        otherSiteHas(100_000);
-        assertThat(refused(() -> putAll(evil, session, frames), ErrorDetail.Code.FULL))
-                .hasMessageContaining("No space left for this client at the other site")
-                .hasMessageContaining("Grow that disk");
-        otherSiteHas(30_000);
-        StorageClient victim = agent();
-        putAll(victim, backup(victim), frames);
-    }
-
-    @Test
-    void backupsGoOnWhereRefusingThemProtectsNobody() throws Exception {
-        StorageSession session = open(backupTicket(1, "evil"));
-        StorageClient evil = evil();
-        List<byte[]> frames = List.of(TestFrames.data(1, 150_000));
-        otherSiteHas(20_000); // it takes nothing more anyway
-        putAll(evil, session, frames);
-        otherSiteIs(new ChunkStore.Usage(0, 0, 0, 100_000, 0, 0)); // a bucket, or an older program
-        putAll(evil, session, frames);
-        service.leaveRoomAt(Optional::empty); // it is away
-        putAll(evil, session, frames);
     }
 
     @Test

@@ -99,7 +99,7 @@ final class FrameSender implements Overtaker.Line {
         BitSet missing = missing(ids);
         for (int i = 0; i < batch.size() && connection.goOn(); i++) {
             ChunkStore.Tailed frame = batch.get(i);
-            if (overtaker.pass(frame) && !missing.get(i)) {
+            if (!missing.get(i) && overtaker.hasSent(frame.id())) {
                 meter.movedAhead(frame.after(), frame.frameBytes());
             }
             if (frame.kind() == FrameKind.PIECE) {

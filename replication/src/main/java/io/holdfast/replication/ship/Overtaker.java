@@ -70,8 +70,6 @@ final class Overtaker {
 
     private long lookAt;
     private long turnAt;
-    private long aheadFrames;
-    private long aheadBytes;
 
     /** An expected piece, and how far it has come. */
     private static final class Piece {
@@ -94,8 +92,7 @@ final class Overtaker {
      * @param look how often they are asked for
      * @param nanos the clock that turns are taken by
      */
-    Overtaker(
-            ChunkStore local, Supplier<List<ChunkId>> expected, Duration look, LongSupplier nanos) {
+    Overtaker(ChunkStore local, Supplier<List<ChunkId>> expected, Duration look, LongSupplier nanos) {
         this.nanos = nanos;
         this.local = local;
         this.frames = local.frames(UUID.randomUUID());
@@ -110,31 +107,12 @@ final class Overtaker {
     void forget() {
         pieces = Map.of();
         sent.clear();
-        aheadFrames = 0;
-        aheadBytes = 0;
     }
 
-    /** Notes that the log has come to a frame. @return whether this has sent it, or committed it */
-    boolean pass(ChunkStore.Tailed frame) {
-        int number = sent.isEmpty() ? -1 : frames.find(frame.id());
-        if (number < 0 || !sent.contains(number)) {
-            return false;
-        }
-        aheadFrames = Math.max(0, aheadFrames - 1);
-        aheadBytes = Math.max(0, aheadBytes - frame.frameBytes());
-        return true;
-    }
-
-    /** What this has sent and the log has not come to. */
-    ChunkStore.Stretch ahead() {
-        return new ChunkStore.Stretch(aheadFrames, aheadBytes);
-    }
-
-    private void sent(int number, byte[] frame) {
-        if (sent.add(number)) {
-            aheadFrames++;
-            aheadBytes += frame.length;
-        }
+    /** Whether this has sent a frame, or committed a piece. */
+    boolean hasSent(ChunkId id) {
+        int number = sent.isEmpty() ? -1 : frames.find(id);
+        return number >= 0 && sent.contains(number);
     }
 
     /** Sends for a moment, if it is time for that; cheap if not. @return whether it was */
@@ -217,11 +195,10 @@ final class Overtaker {
             piece.over = true;
             return;
         }
-        byte[] frame = local.read(piece.id);
-        List<ChunkId> lacking = line.commit(frame);
+        List<ChunkId> lacking = line.commit(local.read(piece.id));
         if (lacking.isEmpty()) {
             piece.over = true;
-            sent(number(piece.id), frame);
+            sent.add(number(piece.id));
         }
         for (ChunkId id : lacking) {
             piece.toOffer.add(number(id));
@@ -244,9 +221,8 @@ final class Overtaker {
                 piece.toOffer.add(number);
                 continue;
             }
-            byte[] frame = local.read(ids.get(i));
-            line.put(frame);
-            sent(number, frame);
+            line.put(local.read(ids.get(i)));
+            sent.add(number);
             if (frames.kind(number) == FrameKind.NODE) {
                 for (ChunkId child : frames.children(ids.get(i))) {
                     piece.toOffer.add(number(child));

@@ -13,8 +13,7 @@ import java.time.Duration;
  * @param backoffFirst pause after a failure; it doubles
  * @param backoffMost the longest pause
  * @param retryDamage first pause before damaged frames and unshipped pieces are tried again; it
- *     doubles up to sixty times as much while nothing gets better. Also between two looks at the expected pieces,
- *     and at the room that the peer has
+ *     doubles up to sixty times as much while nothing gets better. Also between two looks at the expected pieces
  * @param sessionAge after which a session at the peer is ended and another one begun: the peer's
  *     collector waits for the end of every session
  */

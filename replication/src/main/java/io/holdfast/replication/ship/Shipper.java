@@ -5,7 +5,6 @@ import io.grpc.Context;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
-import io.holdfast.agent.storage.StoreStatus;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
@@ -77,7 +76,6 @@ public final class Shipper implements AutoCloseable {
     volatile LongSupplier turns = System::nanoTime;
 
     private final Overtaker overtaker;
-    private final PeerRoom room;
     private final Context.CancellableContext calls = Context.ROOT.withCancellation();
     private final Thread thread;
 
@@ -129,13 +127,7 @@ public final class Shipper implements AutoCloseable {
         this.cursorFolder = cursorFolder;
         this.options = options;
         this.clock = clock;
-        this.overtaker =
-                new Overtaker(
-                        local,
-                        () -> expected.get(),
-                        options.retryDamage(),
-                        () -> turns.getAsLong());
-        this.room = new PeerRoom(local, clock);
+        this.overtaker = new Overtaker(local, () -> expected.get(), options.retryDamage(), () -> turns.getAsLong());
         this.client =
                 new StorageClient(
                         peer,
@@ -279,11 +271,6 @@ public final class Shipper implements AutoCloseable {
         }
     }
 
-    /** The peer's store as it will be once all is shipped; empty while the peer is away. Cheap. */
-    public Optional<ChunkStore.Usage> room() {
-        return room.now();
-    }
-
     /** What other nodes are told. Costs the same however much is not yet shipped. */
     public ShipReport report() {
         return ShipReport.of(meter.now(), book.damageList());
@@ -403,7 +390,6 @@ public final class Shipper implements AutoCloseable {
         if (isClosed()) {
             return;
         }
-        room.lost();
         String message = e.getMessage() == null ? e.toString() : e.getMessage();
         lock.lock();
         try {
@@ -538,7 +524,6 @@ public final class Shipper implements AutoCloseable {
         private long heardAt = System.nanoTime();
         private final long openedAt = heardAt;
         private long expectedAt = heardAt;
-        private long askAt = turns.getAsLong();
 
         Run(StorageSession session, StorageClient.PutStream put) {
             this.session = session;
@@ -560,9 +545,6 @@ public final class Shipper implements AutoCloseable {
             long before = 0;
             boolean waited = false;
             while (goOn() && System.nanoTime() - openedAt < options.sessionAge().toNanos()) {
-                if (!calm && turns.getAsLong() - askAt >= 0) {
-                    ask();
-                }
                 List<ChunkStore.Tailed> batch = local.tail(sender.next(), options.batchFrames());
                 if (batch.isEmpty()) {
                     idle();
@@ -626,7 +608,13 @@ public final class Shipper implements AutoCloseable {
             meter.reached(book.position());
             long now = System.nanoTime();
             if (now - heardAt >= (calm ? CALM : options.heartbeat()).toNanos()) {
-                ask();
+                UUID incarnation = client.status().incarnation();
+                heardAt = now;
+                if (!incarnation.equals(session.storeIncarnation())) {
+                    throw new RemoteException.Unavailable(
+                            "The peer's store is another one now, " + incarnation, null);
+                }
+                contacted(incarnation);
             }
             if (now - expectedAt >= options.retryDamage().toNanos()) {
                 expectedAt = now;
@@ -655,20 +643,6 @@ public final class Shipper implements AutoCloseable {
             } finally {
                 lock.unlock();
             }
-        }
-
-        /** Asks the peer who it is, and what room it has. What is on its way would count twice. */
-        private void ask() throws IOException {
-            sender.settle();
-            book.durable(sender.sent());
-            StoreStatus status = client.status();
-            if (!status.incarnation().equals(session.storeIncarnation())) {
-                throw new RemoteException.Unavailable(
-                        "The peer's store is another one now, " + status.incarnation(), null);
-            }
-            heard();
-            room.told(status, lag(book.position(), local.durableEnd()), overtaker.ahead());
-            askAt = turns.getAsLong() + options.retryDamage().toNanos();
         }
 
         @Override

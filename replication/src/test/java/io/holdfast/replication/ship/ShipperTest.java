@@ -34,15 +34,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -78,8 +77,6 @@ class ShipperTest {
     }
 
     private ShipOptions options = options(Duration.ofMillis(300));
-
-    private InstantSource clock = InstantSource.system();
 
     @TempDir Path folder;
     private final List<AutoCloseable> open = new ArrayList<>();
@@ -147,7 +144,7 @@ class ShipperTest {
                         now,
                         folder.resolve("cursors"),
                         options,
-                        clock);
+                        InstantSource.system());
         open.add(shipper);
         return shipper;
     }
@@ -555,12 +552,12 @@ class ShipperTest {
         return new GcEvent.Order(ONE, micros, micros, 0);
     }
 
-    /** One for which a millisecond passes with each frame that it sends: it takes the same turns on any machine. */
+    /** One for which a millisecond passes whenever it looks at the clock: it takes the same turns on any machine. */
     private Shipper counting(ChunkId... expected) {
         options = options(Duration.ofMinutes(5));
         Shipper shipper = shipper(local);
-        long began = System.nanoTime();
-        shipper.turns = () -> began + shipper.status().framesMoved() * 1_000_000;
+        AtomicLong nanos = new AtomicLong(System.nanoTime());
+        shipper.turns = () -> nanos.addAndGet(1_000_000);
         shipper.expect(() -> List.of(expected));
         return shipper;
     }
@@ -573,50 +570,11 @@ class ShipperTest {
         Shipper shipper = counting(flood, header).start();
 
         awaitCaughtUp(shipper);
-        assertThat(peer.inventory().subList(0, 200))
-                .extracting(ChunkStore.Tailed::id)
-                .contains(header);
+        assertThat(peer.inventory().subList(0, 200)).extracting(ChunkStore.Tailed::id).contains(header);
         assertThat(DeltaPlan.of(local.inventory(), peer.inventory()).bytes()).isZero();
         assertThat(shipper.status().piecesCommitted()).isEqualTo(2);
         await("the end of the catch-up", () -> shipper.status().catchUp().done());
         assertThat(shipper.status().catchUp().bytesMissing()).isEqualTo(local.usage().frameBytes());
-    }
-
-    /** What is on its way, or has overtaken, counts once; what is written between two questions counts at once. */
-    @Test
-    void thePeersRoomIsWhatItWillHaveOnceAllIsShipped() throws Exception {
-        ChunkId flood = commit(local, TestFrames.ofAnother(1, 400));
-        AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
-        clock = now::get;
-        Shipper shipper = counting(flood, commit(local, TestFrames.piece(3, 5, 1_000)));
-        Set<Long> told = ConcurrentHashMap.newKeySet();
-        answersInItsPlace(
-                watched(_ -> shipper.room().ifPresent(room -> told.add(room.freeBytes()))));
-        assertThat(shipper.room()).isEmpty();
-        awaitCaughtUp(shipper.start());
-        assertThat(told).containsExactly(onASmallDisk(local.usage()).freeBytes());
-
-        host.abort();
-        await("the loss", () -> shipper.status().state() == ShipStatus.State.CONNECTING);
-        commit(local, TestFrames.piece(2, 3, 1_000));
-        ChunkStore.Usage room = shipper.room().orElseThrow();
-        assertThat(room)
-                .usingRecursiveComparison()
-                .ignoringFields("packs")
-                .isEqualTo(onASmallDisk(local.usage()));
-        now.set(Instant.EPOCH.plus(PeerRoom.HOLDS).plusSeconds(1));
-        assertThat(shipper.room()).isEmpty();
-    }
-
-    private static ChunkStore.Usage onASmallDisk(ChunkStore.Usage held) {
-        long disk = 100_000_000;
-        return new ChunkStore.Usage(
-                held.frames(),
-                held.frameBytes(),
-                held.packs(),
-                disk - held.frameBytes() - held.frames() * PeerRoom.FRAME_COST,
-                disk,
-                1_000_000 - held.frames());
     }
 
     /** Each new proof would slow down those before it, and the other site would do nothing else. */
@@ -650,7 +608,7 @@ class ShipperTest {
         void before(String call) throws Exception;
     }
 
-    /** The peer's store on a small disk, with somebody who hears of each call first. */
+    /** The peer's store, with somebody who hears of each call first. */
     private ChunkStore watched(Watcher watcher) {
         return (ChunkStore)
                 Proxy.newProxyInstance(
@@ -659,10 +617,7 @@ class ShipperTest {
                         (_, method, arguments) -> {
                             watcher.before(method.getName());
                             try {
-                                Object answer = method.invoke(peer, arguments);
-                                return answer instanceof ChunkStore.Usage held
-                                        ? onASmallDisk(held)
-                                        : answer;
+                                return method.invoke(peer, arguments);
                             } catch (InvocationTargetException e) {
                                 throw e.getCause();
                             }
