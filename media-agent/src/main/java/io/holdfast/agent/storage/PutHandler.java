@@ -10,6 +10,7 @@ import io.holdfast.agent.wire.Errors;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
@@ -148,23 +149,32 @@ final class PutHandler implements StreamObserver<PutFrames> {
             }
             return;
         }
+        Optional<String> why = session.noRoom().or(() -> noRoom(session, usage, frames, left));
+        if (why.isPresent()) {
+            session.noRoom(why.get());
+            throw new StoreException.Full(why.get() + "; see: holdfast status");
+        }
+    }
+
+    private static Optional<String> noRoom(
+            Sessions.Session session, ChunkStore.Usage usage, int frames, long left) {
         if (left < session.leaves(usage)) {
-            throw new StoreException.Full(
+            return Optional.of(
                     "No space left for this client on the storage's disk: the rest is kept for"
-                            + " other clients, replication and the cluster's own record; see: holdfast"
-                            + " status");
+                            + " other clients, replication and the cluster's own record");
         }
         if (usage.freeFrames() < frames) {
-            throw new StoreException.Full(
+            return Optional.of(
                     "No room left for clients: the storage's index takes the memory that the server"
-                            + " has for it; see: holdfast status");
+                            + " has for it");
         }
         if (usage.freeFrames() - frames < session.leavesFrames(usage)) {
-            throw new StoreException.Full(
+            return Optional.of(
                     "No room left for this client, which has sent very many chunks: the rest of the"
                             + " storage's index is kept for other clients. Servers with more memory"
-                            + " (-Xmx) have more room; see: holdfast status");
+                            + " (-Xmx) have more room");
         }
+        return Optional.empty();
     }
 
     /** Whether it was new is nobody's to know. */

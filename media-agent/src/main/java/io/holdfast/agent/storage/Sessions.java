@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -84,6 +85,19 @@ final class Sessions {
             share.sent(frames, bytes);
         }
 
+        /**
+         * Notes that the job was refused for want of room. It stays so: who could find where refusals begin, before and after
+         * a frame, would know whether that was new.
+         */
+        void noRoom(String why) {
+            spent.noRoom = why;
+        }
+
+        /** Why the job was refused for want of room; empty while it was not. */
+        Optional<String> noRoom() {
+            return Optional.ofNullable(spent.noRoom);
+        }
+
         /** Free bytes that the client must leave on the disk. */
         long leaves(ChunkStore.Usage usage) {
             return Math.max(usage.reservedBytes(), share.leavesBytes(usage.diskBytes()));
@@ -124,6 +138,7 @@ final class Sessions {
         final AtomicInteger commits = new AtomicInteger();
         volatile long lastUse;
         volatile boolean over;
+        volatile @Nullable String noRoom;
 
         Spent(UUID job, long now) {
             this.job = job;

@@ -365,13 +365,16 @@ class StolenAgentTest extends StorageContract {
         StorageClient node = client(PeerIdentity.NODE, "d1");
         putAll(node, node.replicate(new UUID(8, 9)), frames);
         store.freeBytes = 60_000;
-        putAll(evil, session, List.of(TestFrames.data(2, 1_000)));
+        // Where refusals begin is found once in a job: twice would tell what a guess has taken.
+        List<byte[]> guess = List.of(TestFrames.data(2, 1_000));
+        refused(() -> putAll(evil, session, guess), ErrorDetail.Code.FULL);
+        putAll(evil, open(backupTicket(2, "evil"), new UUID(8, 2)), guess);
     }
 
     /** Whatever it has stored, it is a day until the first of it can be deleted. */
     @Test
     void itLeavesOthersAsMuchOfTheDiskAsItTakes() throws Exception {
-        StorageSession session = open(backupTicket(1, "evil"));
+        StorageSession session = open(backupTicket(2, "evil"), new UUID(8, 2));
         StorageClient evil = evil();
         store.freeBytes = 300_000;
         putAll(evil, session, List.of(TestFrames.data(1, 90_000)));
@@ -381,7 +384,7 @@ class StolenAgentTest extends StorageContract {
         StorageClient victim = agent();
         putAll(victim, backup(victim), frames);
         store.freeBytes = 110_000;
-        putAll(evil, session, frames);
+        putAll(evil, open(backupTicket(3, "evil"), new UUID(8, 3)), frames);
     }
 
     /** What it stores goes to the other site, too, whose disk may be smaller. */
