@@ -133,7 +133,9 @@ final class Orders {
 
     private static String failure(RemoteException e) {
         if (e instanceof RemoteException.Unknown unknown && unknown.said().isPresent()) {
-            return "runs, but has failed the job. " + unknown.said().get() + ". Mend that, then run the job again";
+            return "runs, but has failed the job. "
+                    + unknown.said().get()
+                    + ". Mend that, then run the job again";
         }
         return "does not answer. What it has acknowledged is kept. Start it, or mend the way to it,"
                 + " then run the job again; only what it lacks is sent";

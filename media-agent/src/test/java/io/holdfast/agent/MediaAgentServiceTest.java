@@ -278,7 +278,8 @@ class MediaAgentServiceTest {
             Outcome backup = away.run(order).outcome;
             store.unreadable = true;
             Run restore = away.run(away.restoreOrder(order, backup, dir.resolve("to")).build());
-            assertThat(restore.outcome.getMessage()).contains("runs, but has failed", "its disk or its bucket");
+            assertThat(restore.outcome.getMessage())
+                    .contains("runs, but has failed", "its disk or its bucket");
         }
     }
 

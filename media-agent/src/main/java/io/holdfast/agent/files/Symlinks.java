@@ -4,7 +4,7 @@ import io.holdfast.agent.files.FileScanner.Stat;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -19,6 +19,7 @@ final class Symlinks {
     /** On one path, as in Linux. */
     static final int MOST = 40;
 
+    private static final byte[] ROOT = {'/'};
     private static final int STICKY = 01000;
     private static final int OTHERS_WRITE = 0022;
 
@@ -39,10 +40,11 @@ final class Symlinks {
                         || (folder.mode() & STICKY) != 0 && isOurs(entry));
     }
 
-    /** A symlink that another user may have put there, with its owner and that of its folder. */
-    private record Doubt(Path link, int owner, int host) {
+    /** A symlink that another user may have put there, and its folder. */
+    private record Doubt(Path link, Stat entry, Stat folder) {
         boolean mayLeadTo(Stat end) {
-            return !isOurs(end) && (end.uid() == owner || end.uid() == host);
+            boolean isHosts = isOurs(entry) && (folder.mode() & OTHERS_WRITE) == 0;
+            return !isOurs(end) && end.uid() == (isHosts ? folder : entry).uid();
         }
     }
 
@@ -76,11 +78,17 @@ final class Symlinks {
                                 + " leads through symlinks without end; nothing was backed up");
             }
             if (!guarded || !isOurs(entry)) {
-                doubts.add(new Doubt(next, entry.uid(), folder.uid()));
+                doubts.add(new Doubt(next, entry, folder));
             }
-            Path leadsTo = Files.readSymbolicLink(next);
-            push(names, leadsTo);
-            if (leadsTo.isAbsolute()) {
+            byte[] leadsTo = inFolder(next, Posix::readlinkat);
+            push(
+                    names,
+                    PathBytes.path(
+                            ByteBuffer.allocate(1 + leadsTo.length)
+                                    .put(ROOT)
+                                    .put(leadsTo)
+                                    .array()));
+            if (leadsTo.length > 0 && leadsTo[0] == '/') {
                 at = named.getRoot();
                 guarded = true;
             }
@@ -107,7 +115,26 @@ final class Symlinks {
     }
 
     private static Stat stat(FileScanner scanner, Path path) throws IOException {
-        return scanner.stat(Posix.AT_FDCWD, PathBytes.of(path));
+        return inFolder(path, scanner::stat);
+    }
+
+    private interface Look<T> {
+        T at(int folder, byte[] name) throws IOException;
+    }
+
+    /** By the path alone, a folder on the way could be a symlink for just that moment. */
+    private static <T> T inFolder(Path real, Look<T> look) throws IOException {
+        Path above = real.getParent();
+        try {
+            int folder = openReal(above == null ? ROOT : PathBytes.of(above), STEP);
+            try {
+                return look.at(folder, above == null ? ROOT : PathBytes.name(real));
+            } finally {
+                Posix.close(folder);
+            }
+        } catch (Posix.Failure e) {
+            throw FileScanner.asOfTheJdk(e, PathBytes.of(real));
+        }
     }
 
     /**
@@ -117,7 +144,7 @@ final class Symlinks {
      * @return its descriptor; the caller closes it
      */
     static int openReal(byte[] real, int flags) throws Posix.Failure {
-        int at = Posix.openat(Posix.AT_FDCWD, TargetFolders.utf8("/"), STEP, 0);
+        int at = Posix.openat(Posix.AT_FDCWD, ROOT, STEP, 0);
         try {
             Deque<byte[]> names = new ArrayDeque<>();
             TargetFolders.addNames(names, real);

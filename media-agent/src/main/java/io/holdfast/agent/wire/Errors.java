@@ -184,7 +184,9 @@ public final class Errors {
                             "Outcome unknown, the request may have been done: " + text,
                             cause,
                             // What the transport makes up has a cause.
-                            status.getCode() == Status.Code.UNKNOWN && status.getCause() == null ? status.getDescription() : null);
+                            status.getCode() == Status.Code.UNKNOWN && status.getCause() == null
+                                    ? status.getDescription()
+                                    : null);
         };
     }
 

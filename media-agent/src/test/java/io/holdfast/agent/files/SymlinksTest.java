@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.holdfast.agent.TestTree;
 import io.holdfast.agent.piece.JobFailed;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -67,6 +68,15 @@ class SymlinksTest {
     }
 
     @Test
+    void aGuestInHerFolderDoesNotReachWhatIsHers() throws IOException {
+        Files.setAttribute(home, "unix:mode", 02775);
+        Path link = Files.createSymbolicLink(home.resolve("data"), adas(secret));
+        isNeitherReadNorWritten(link);
+        isNeitherReadNorWritten(
+                Files.setAttribute(link, "unix:uid", ADA + 1, LinkOption.NOFOLLOW_LINKS));
+    }
+
+    @Test
     void aStickyFolderKeepsRootsLinkInItsPlace() throws Exception {
         Path shared =
                 Files.setAttribute(
@@ -95,6 +105,12 @@ class SymlinksTest {
         assertThatThrownBy(() ->
                         Symlinks.openReal(PathBytes.of(link.resolve("in")), Posix.O_DIRECTORY))
                 .isInstanceOf(Posix.Failure.class);
+    }
+
+    @Test
+    void aLinkMayLeadUpAndThroughAnyName() throws Exception {
+        TestTree.sh(dir, "n=$(printf 'x\\377'); mkdir $n; ln -s $n/../secret/in link");
+        assertThat(backUp(dir.resolve("link"))).isOne();
     }
 
     @Test

@@ -92,7 +92,8 @@ final class Overtaker {
      * @param look how often they are asked for
      * @param nanos the clock that turns are taken by
      */
-    Overtaker(ChunkStore local, Supplier<List<ChunkId>> expected, Duration look, LongSupplier nanos) {
+    Overtaker(
+            ChunkStore local, Supplier<List<ChunkId>> expected, Duration look, LongSupplier nanos) {
         this.nanos = nanos;
         this.local = local;
         this.frames = local.frames(UUID.randomUUID());

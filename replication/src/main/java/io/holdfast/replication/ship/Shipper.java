@@ -127,7 +127,12 @@ public final class Shipper implements AutoCloseable {
         this.cursorFolder = cursorFolder;
         this.options = options;
         this.clock = clock;
-        this.overtaker = new Overtaker(local, () -> expected.get(), options.retryDamage(), () -> turns.getAsLong());
+        this.overtaker =
+                new Overtaker(
+                        local,
+                        () -> expected.get(),
+                        options.retryDamage(),
+                        () -> turns.getAsLong());
         this.client =
                 new StorageClient(
                         peer,

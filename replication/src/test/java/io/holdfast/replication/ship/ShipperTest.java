@@ -570,7 +570,9 @@ class ShipperTest {
         Shipper shipper = counting(flood, header).start();
 
         awaitCaughtUp(shipper);
-        assertThat(peer.inventory().subList(0, 200)).extracting(ChunkStore.Tailed::id).contains(header);
+        assertThat(peer.inventory().subList(0, 200))
+                .extracting(ChunkStore.Tailed::id)
+                .contains(header);
         assertThat(DeltaPlan.of(local.inventory(), peer.inventory()).bytes()).isZero();
         assertThat(shipper.status().piecesCommitted()).isEqualTo(2);
         await("the end of the catch-up", () -> shipper.status().catchUp().done());
