@@ -17,7 +17,7 @@
   <header class="top">
     <button class="btn quiet menu" type="button" data-menu aria-expanded="false" aria-controls="nav">@template.kit.i("menu")<span class="sr">Menu</span></button>
     <a class="brand" href="/">@template.kit.i("logo") Holdfast <small class="clip">${status.name()}</small></a>
-    <a class="siteline" href="/dr" id="siteline" data-live>
+    <a class="siteline" href="/dr" id="siteline" data-live="${sites.phase() == Sites.Phase.ACTIVE_SILENT ? 3 : 0}">
       <b>${sites.active().site()}</b> ${sites.is(sites.active())}
       @if(!sites.hasOneSite())
         <svg class="link" viewBox="0 0 56 12" aria-hidden="true"><path d="${sites.linked() ? "M0 6h50M46 2l5 4-5 4" : "M0 6h18M38 6h18M24 2l8 8M32 2l-8 8"}" fill="none" stroke="currentColor" stroke-width="1.5"/></svg>

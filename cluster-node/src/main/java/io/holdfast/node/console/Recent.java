@@ -30,8 +30,8 @@ final class Recent {
     /** So long after the record the catalogs have heard of a change. */
     static final Duration SETTLES = Duration.ofSeconds(5);
 
-    /** While the record keeps changing, an open page has a question asked for a hundredth of the time, and at least so often. */
-    static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
+    /** While the record keeps changing, an open page has a question asked for a three-hundredth of the time, and at least so often. */
+    static final Duration LONGEST_PAUSE = KEPT;
 
     private static final Duration FIRST = Duration.ofSeconds(15);
     private static final int MOST = 128;
@@ -107,7 +107,7 @@ final class Recent {
         Instant changed = slot.changed(basis);
         Aged<?> last = slot.last;
         if (last == null || last.at().isBefore(changed)) {
-            Duration pause = Comparators.min(slot.took.multipliedBy(100), LONGEST_PAUSE);
+            Duration pause = Comparators.min(slot.took.multipliedBy(300), LONGEST_PAUSE);
             return new Wanted(urgent ? Duration.ZERO : pause, changed);
         }
         return new Wanted(last.at().isBefore(changed.plus(SETTLES)) ? SETTLES : KEPT, changed);

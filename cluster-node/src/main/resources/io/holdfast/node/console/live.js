@@ -1,6 +1,6 @@
 // Keeps a page true. The node says when the record has changed; the page is then asked for again, and each part with an id and
 // data-live is put in the place of its old self. data-live="1" asks for that every second, as long as it stands there.
-const CALM = 8000, OLD = 10000, PATIENCE = 20000;
+const CALM = 15000, OLD = 18000, PATIENCE = 20000;
 const served = new Map($$('[data-live]').map(part => [part.id, part.innerHTML]));
 const FOCUSABLE = 'a[href], button, input, select, textarea, summary, [tabindex]';
 let heard = Date.now(), ended = Date.now(), took = 0, asking = false, leaving = 0, stream;
@@ -72,14 +72,15 @@ function tick() {
   if (!$('.portal') && (!stream || stream.readyState === EventSource.CLOSED && Date.now() - heard < 1000)) {
     stream = new EventSource('/events');
     stream.onmessage = event => changed ||= event.data === 'changed';
+    stream.onerror = () => changed = true; // the node may be gone
   }
   if (Date.now() - heard > OLD) {
     $('#age').hidden = false;
     $$('main [data-live], #siteline').forEach(part => part.setAttribute('aria-busy', 'true'));
   }
-  // However busy the cluster is, a page that nobody waits at takes a hundredth of the node's time.
+  // However busy the cluster is, a page that nobody waits at takes half a hundredth of the node's time.
   const wanted = Math.min(CALM, ...$$('[data-live]').map(part => 1000 * part.dataset.live || CALM));
-  if (!asking && Date.now() - ended >= Math.min(wanted, changed ? 100 * took : CALM)) refresh();
+  if (!asking && Date.now() - ended >= Math.min(wanted, changed ? 200 * took : CALM)) refresh();
 }
 if (served.size) {
   setInterval(tick, 250);

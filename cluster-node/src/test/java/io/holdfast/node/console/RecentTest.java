@@ -86,12 +86,12 @@ class RecentTest {
     }
 
     @Test
-    void afterAChangeAPersonGetsANewAnswerAndAnOpenPageWaitsAHundredTimesItsCost() {
+    void afterAChangeAPersonGetsANewAnswerAndAnOpenPageWaitsThreeHundredTimesItsCost() {
         kept(1, false, "first");
         assertThat(kept(2, true, "second")).isEqualTo("second");
         Instant changed = now;
         assertThat(kept(3, false, "unasked")).isEqualTo("second");
-        now = now.plusSeconds(10);
+        now = now.plusSeconds(30);
         assertThat(recent.wanted("ada", "history", 3, false).changed()).isEqualTo(changed);
         assertThat(kept(3, false, "third")).isEqualTo("third");
     }

@@ -6,6 +6,7 @@ import io.holdfast.node.api.HistoryView.Client;
 import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.console.Clients;
 import io.holdfast.node.console.Visit;
 import io.holdfast.node.console.Words;
 import io.holdfast.standard.ClientResource;
@@ -102,7 +103,7 @@ public record ClientsPage(
 
     /** How one of the rows is set up. */
     public ClientResource resource(Client client) {
-        return ClientResource.of(Objects.requireNonNull(resources.get(client.name())).toResource());
+        return Clients.read(Objects.requireNonNull(resources.get(client.name())));
     }
 
     /** What the loss of site local would mean for it. */

@@ -1,7 +1,7 @@
 package io.holdfast.node.console.backups;
 
+import com.google.common.base.CharMatcher;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Days as bars, whose height says how good each was. Pure. */
@@ -41,11 +41,11 @@ public final class Strip {
 
         /** All days of this kind as one path of SVG: fifty strips must not make a page large. */
         public String path(String days) {
-            return places(days).mapToObj(i -> "M" + i * STEP + shape).collect(Collectors.joining());
-        }
-
-        private IntStream places(String days) {
-            return IntStream.range(0, days.length()).filter(i -> days.charAt(i) == letter);
+            StringBuilder path = new StringBuilder();
+            for (int i = days.indexOf(letter); i >= 0; i = days.indexOf(letter, i + 1)) {
+                path.append('M').append(i * STEP).append(shape);
+            }
+            return path.toString();
         }
     }
 
@@ -58,7 +58,7 @@ public final class Strip {
     public static String label(String days) {
         return Stream.of(Day.values())
                 .filter(day -> days.indexOf(day.letter) >= 0)
-                .map(day -> day.places(days).count() + " " + day.words)
+                .map(day -> CharMatcher.is(day.letter).countIn(days) + " " + day.words)
                 .collect(Collectors.joining(", ", "Last " + days.length() + " days: ", ""));
     }
 }

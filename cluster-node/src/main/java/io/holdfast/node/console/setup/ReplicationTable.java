@@ -6,6 +6,7 @@ import io.holdfast.modeswitch.ResolveTable;
 import io.holdfast.modeswitch.Resolver;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.console.Clients;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DeviceResource;
@@ -82,7 +83,7 @@ public record ReplicationTable(
     static ReplicationTable of(Function<String, List<ResourceView>> views) {
         Function<String, Stream<Resource>> all =
                 type -> views.apply(type).stream().map(ResourceView::toResource);
-        List<ClientResource> read = all.apply("client").map(ClientResource::of).toList();
+        List<ClientResource> read = views.apply("client").stream().map(Clients::read).toList();
         ResolveTable table =
                 ResolveTable.of(
                         all.apply("replication").map(ReplicationResource::of).toList(), read);
