@@ -216,9 +216,11 @@ final class Overtaker {
         List<ChunkId> ids = numbers.stream().map(frames::id).toList();
         BitSet missing = line.missing(ids);
         int first = missing.nextSetBit(0);
+        boolean over = false;
         for (int i = first; i >= 0; i = missing.nextSetBit(i + 1)) {
             int number = numbers.get(i);
-            if (i > first && nanos.getAsLong() - end >= 0) {
+            over = over || i > first && nanos.getAsLong() - end >= 0;
+            if (over) {
                 piece.toOffer.add(number);
                 continue;
             }
