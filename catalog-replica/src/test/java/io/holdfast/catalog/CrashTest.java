@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What a process that is killed at any moment leaves behind holds every acknowledged row. */
 @Tag("slow")
+@Tag("seldom")
 class CrashTest {
     private static final int ROUNDS = 12;
     private static final String ACKNOWLEDGED = "acknowledged ";

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * is skipped, and says so; with HOLDFAST_REQUIRE_MARIADB=1 that is a failure.
  */
 @Tag("slow")
+@Tag("seldom")
 final class MariaDbCatalogTest extends CatalogContractTest {
     @TempDir static Path folder;
     private static MariaDbServer server;

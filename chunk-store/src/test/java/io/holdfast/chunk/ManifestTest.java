@@ -32,6 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
+@Tag("seldom")
 class ManifestTest {
     private static final ManifestWriter.Limits TINY =
             new ManifestWriter.Limits(4, 3, 7, 20, 2000, 5);

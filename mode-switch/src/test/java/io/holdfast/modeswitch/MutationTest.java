@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
  * every invariant, so no check is idle. Prints the table that stands in {@code DESIGN.md}.
  */
 @Tag("slow")
+@Tag("seldom")
 class MutationTest {
     private static final int SEEDS = 20_000;
 

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The adapter and a real server, with {@link Weather} between them. */
 @Tag("slow")
+@Tag("seldom")
 class S3BucketTest extends BucketContractTest {
     private static S3Server server;
 

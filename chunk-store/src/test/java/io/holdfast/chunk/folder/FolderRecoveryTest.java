@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What remains after crashes and damage, byte by byte. */
 @Tag("slow")
+@Tag("seldom")
 class FolderRecoveryTest {
     private static final FolderChunkStore.Options SMALL = new FolderChunkStore.Options(4096);
 

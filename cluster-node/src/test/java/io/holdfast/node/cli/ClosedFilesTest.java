@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What may not be read, or is not mounted, is not called lost. */
 @Tag("slow")
+@Tag("seldom")
 class ClosedFilesTest {
     @TempDir Path temp;
 

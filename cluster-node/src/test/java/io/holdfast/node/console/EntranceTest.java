@@ -31,10 +31,12 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Every route of a real console, tried without what it takes. Nothing may reach the node. */
+@Tag("slow")
 class EntranceTest {
     private static final String SESSION = "Cookie: ada\r\n";
     private static final TestPki PKI = new TestPki(new UUID(1, 1));

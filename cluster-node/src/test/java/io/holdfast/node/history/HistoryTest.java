@@ -44,10 +44,12 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real catalog databases of two sites, and the record as a value. */
+@Tag("slow")
 class HistoryTest {
     @TempDir Path temp;
 

@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Pieces that are made without any file. */
+@Tag("slow")
 class PieceWriterTest {
     private final UUID client = UUID.randomUUID();
     private final ClientKeys keys = TestKeys.of(client);

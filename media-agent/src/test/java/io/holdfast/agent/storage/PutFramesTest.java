@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("slow")
+@Tag("seldom")
 class PutFramesTest {
     private final BufferPool pool = new BufferPool(2);
     private final PutRequest request =

@@ -52,6 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Real Ratis over mutual TLS on loopback, all nodes in this JVM. */
 @Timeout(120)
 @Tag("slow")
+@Tag("seldom")
 class RaftHostTest {
     private static final Epoch E1 = new Epoch(1, Site.LOCAL);
     private static final Epoch E2 = new Epoch(2, Site.DR);

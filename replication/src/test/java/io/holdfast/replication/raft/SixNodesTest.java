@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The p2 layout: 3 voters, 2 voters of priority 0, 1 listener; and its failover. */
 @Timeout(180)
 @Tag("slow")
+@Tag("seldom")
 class SixNodesTest {
     private static final Epoch E1 = new Epoch(1, Site.LOCAL);
     private static final Epoch E2 = new Epoch(2, Site.DR);

@@ -17,6 +17,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
  * name each change that the returned site acknowledged once, and nothing else. A failure names its
  * seed.
  */
+@Tag("slow")
 class DivergenceProperties {
     private static final UUID CHILD = Samples.id(3);
 

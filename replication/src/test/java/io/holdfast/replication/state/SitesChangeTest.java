@@ -15,9 +15,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the record makes of a site that comes or goes. */
+@Tag("slow")
 class SitesChangeTest {
     private static final List<NodeAddress> DR =
             List.of(new NodeAddress("d1", "dr.example", 1, 2, 3, Set.of("storage")));
