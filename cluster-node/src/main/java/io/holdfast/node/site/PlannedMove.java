@@ -1,10 +1,12 @@
 package io.holdfast.node.site;
 
 import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.node.api.Sizes;
 import io.holdfast.node.jobs.Checkpoints;
 import io.holdfast.node.jobs.MoveLimits;
 import io.holdfast.node.record.ClusterRecord;
 import io.holdfast.node.record.RecordView;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Draining;
 import io.holdfast.replication.state.JobRecord;
@@ -16,11 +18,9 @@ import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.LongSummaryStatistics;
-import java.util.TreeMap;
-import io.holdfast.node.api.Sizes;
-import io.holdfast.replication.state.ClusterState;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
