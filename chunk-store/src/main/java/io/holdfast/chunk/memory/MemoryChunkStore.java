@@ -38,6 +38,7 @@ public final class MemoryChunkStore implements ChunkStore {
     private long end;
     private boolean closed;
     private @Nullable Runnable whenFull;
+    private long diskBytes = Long.MAX_VALUE;
 
     /** An empty store of this incarnation. */
     public MemoryChunkStore(UUID incarnation) {
@@ -177,8 +178,8 @@ public final class MemoryChunkStore implements ChunkStore {
                 durable,
                 durableEnd().offset(),
                 durable == 0 ? 0 : 1,
-                Long.MAX_VALUE,
-                Long.MAX_VALUE,
+                Math.max(0, diskBytes - end),
+                diskBytes,
                 Integer.MAX_VALUE);
     }
 
@@ -197,6 +198,11 @@ public final class MemoryChunkStore implements ChunkStore {
         if (closed) {
             throw new IllegalStateException("Store " + incarnation + " is closed");
         }
+    }
+
+    /** From now on {@link #usage} tells of a disk of this size, with nothing else on it. */
+    public synchronized void onDiskOf(long bytes) {
+        diskBytes = bytes;
     }
 
     /** From now on there is no space for a new frame, and this is told so; null: there is again. */

@@ -140,20 +140,27 @@ final class PutHandler implements StreamObserver<PutFrames> {
     private void requireRoom(Sessions.Session session, int frames, long bytes)
             throws StoreException.Full {
         ChunkStore.Usage usage = store.usage();
-        long left = usage.freeBytes() - bytes;
+
         if (!agent) {
-            if (left < usage.reservedBytes() / 2) {
+            if (roomForPeer(usage) < bytes) {
                 throw new StoreException.Full(
                         "No space left on the storage's disk but what its node needs; see: holdfast"
                                 + " status");
             }
             return;
         }
-        Optional<String> why = session.noRoom().or(() -> noRoom(session, usage, frames, left));
+        Optional<String> why =
+                session.noRoom()
+                        .or(() -> noRoom(session, usage, frames, usage.freeBytes() - bytes));
         if (why.isPresent()) {
             session.noRoom(why.get());
             throw new StoreException.Full(why.get() + "; see: holdfast status");
         }
+    }
+
+    /** Bytes that the other site's storage may add. */
+    static long roomForPeer(ChunkStore.Usage usage) {
+        return Math.max(0, usage.freeBytes() - usage.reservedBytes() / 2);
     }
 
     private static Optional<String> noRoom(

@@ -146,52 +146,6 @@ final class Sessions {
         }
     }
 
-    /**
-     * What all jobs of one client have sent, and how much room that leaves to others. A day's bound alone would not do:
-     * whoever may take half of the rest each day has all of it within a week.
-     */
-    private static final class Share {
-        /** Since this process began. */
-        private long frames;
-
-        private long bytes;
-        private long day;
-        private long dayFrames;
-        private long dayBytes;
-
-        Share(long now) {
-            this.day = now;
-        }
-
-        synchronized void at(long now) {
-            if (now - day >= DAY_NANOS) {
-                day = now;
-                dayFrames = 0;
-                dayBytes = 0;
-            }
-        }
-
-        synchronized void sent(int more, long moreBytes) {
-            frames += more;
-            bytes += moreBytes;
-            dayFrames += more;
-            dayBytes += moreBytes;
-        }
-
-        /**
-         * As many bytes as it has sent within a day, but no more than a tenth of the disk, so that a large backup is
-         * refused only where little is free; and as many as it has sent at all, but no more than a fiftieth.
-         */
-        synchronized long leavesBytes(long disk) {
-            return Math.max(Math.min(dayBytes, disk / 10), Math.min(bytes, disk / 50));
-        }
-
-        /** As many as it has sent at all, but no more than a quarter; few are welcome every day. */
-        synchronized long leavesFrames(long all) {
-            return dayFrames <= FEW_FRAMES ? 0 : Math.min(frames, all / 4);
-        }
-    }
-
     /** A use of a session: while it is open, the session does not expire. */
     final class Use implements AutoCloseable {
         private final Session session;
@@ -230,16 +184,11 @@ final class Sessions {
     /** An agent opens one for a job, and another one when the storage was out of reach. */
     static final int MAX_OPENED = 1_000;
 
-    /** Frames that every client may send within a day while there is any room. */
-    static final long FEW_FRAMES = 1 << 16;
-
     /**
      * How long a session to replicate lasts: deletion waits for its end, and it has no job whose end would be its own. The
      * other site's storage begins anew every few minutes.
      */
     private static final long REPLICATES_NANOS = TimeUnit.HOURS.toNanos(1);
-
-    private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
 
     /** How long it is remembered what a job has used: until its ticket has ended. */
     private static final long REMEMBERED_NANOS = Tickets.LIFE.plusHours(1).toNanos();

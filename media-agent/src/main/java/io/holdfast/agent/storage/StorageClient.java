@@ -338,6 +338,8 @@ public final class StorageClient {
                     reply.getFrameBytes(),
                     reply.getPacks(),
                     reply.getFreeBytes(),
+                    reply.getDiskBytes(),
+                    reply.getRoomBytes(),
                     new LogPosition(reply.getEndPack(), reply.getEndOffset()));
         } catch (FormatException e) {
             throw new RemoteException.Unknown("The storage's answer is malformed", e);

@@ -439,6 +439,8 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                                 .setFrameBytes(usage.frameBytes())
                                 .setPacks(usage.packs())
                                 .setFreeBytes(usage.freeBytes())
+                                .setDiskBytes(usage.diskBytes())
+                                .setRoomBytes(PutHandler.roomForPeer(usage))
                                 .setEndPack(end.pack())
                                 .setEndOffset(end.offset())
                                 .build();

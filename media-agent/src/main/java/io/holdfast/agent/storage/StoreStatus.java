@@ -11,6 +11,8 @@ import java.util.UUID;
  * @param frameBytes of them
  * @param packs files that hold them
  * @param freeBytes of the file system below
+ * @param diskBytes all of that file system; 0 where an older program does not tell
+ * @param roomBytes of the free bytes, those that the other site's storage may fill
  * @param end of the durable log
  */
 public record StoreStatus(
@@ -19,4 +21,6 @@ public record StoreStatus(
         long frameBytes,
         long packs,
         long freeBytes,
+        long diskBytes,
+        long roomBytes,
         LogPosition end) {}

@@ -220,11 +220,11 @@ class StolenAgentTest extends StorageContract {
     /** As many jobs and days as it has, the others find room. */
     @Test
     void whoHasSentMuchLeavesTheLastQuarterToOthers() throws Exception {
-        store.freeFrames = 8 * Sessions.FEW_FRAMES;
+        store.freeFrames = 8 * Share.FEW_FRAMES;
         StorageClient evil = evil();
         byte[] frame = TestFrames.data(1, 0);
         List<byte[]> tiny = new ArrayList<>();
-        for (int i = 0; i < Sessions.FEW_FRAMES / 2 + 1; i++) {
+        for (int i = 0; i < Share.FEW_FRAMES / 2 + 1; i++) {
             byte[] another = frame.clone();
             ByteBuffer.wrap(another).putInt(another.length - 4, i);
             tiny.add(another);
@@ -237,7 +237,7 @@ class StolenAgentTest extends StorageContract {
                         OUTPUT,
                         Purpose.BACKUP,
                         sign(backupTicket(2, "evil").setMaxBytes(most)));
-        store.freeFrames = Sessions.FEW_FRAMES / 8;
+        store.freeFrames = Share.FEW_FRAMES / 8;
         assertThat(refused(() -> putAll(evil, second, tiny), ErrorDetail.Code.FULL))
                 .hasMessageContaining("is kept for other clients");
         StorageSession victims =

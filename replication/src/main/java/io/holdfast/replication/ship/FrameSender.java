@@ -53,6 +53,7 @@ final class FrameSender implements Overtaker.Line {
     private final ShipBook book;
     private final CatchUpMeter meter;
     private final Overtaker overtaker;
+    private final PeerRoom room;
     private final Connection connection;
     private LogPosition next;
     private long sent;
@@ -64,6 +65,7 @@ final class FrameSender implements Overtaker.Line {
             ShipBook book,
             CatchUpMeter meter,
             Overtaker overtaker,
+            PeerRoom room,
             Connection connection) {
         this.local = local;
         this.peerName = peerName;
@@ -71,6 +73,7 @@ final class FrameSender implements Overtaker.Line {
         this.book = book;
         this.meter = meter;
         this.overtaker = overtaker;
+        this.room = room;
         this.connection = connection;
         this.next = book.floor();
     }
@@ -91,8 +94,12 @@ final class FrameSender implements Overtaker.Line {
         book.forgetUnshipped(this::isSwept);
     }
 
-    /** Ships the frames that follow {@link #next}, in order, until the shipper is paused or closed. */
-    void ship(List<ChunkStore.Tailed> batch) throws IOException {
+    /**
+     * Ships the frames that follow {@link #next}, in order, until the shipper is paused or closed.
+     *
+     * @return false when one must wait for room at the peer
+     */
+    boolean ship(List<ChunkStore.Tailed> batch) throws IOException {
         List<ChunkId> ids = new ArrayList<>(batch.size());
         batch.forEach(frame -> ids.add(frame.id()));
         var _ = overtaker.takeTurn(this); // also where the first frame fails again and again
@@ -105,6 +112,10 @@ final class FrameSender implements Overtaker.Line {
             if (frame.kind() == FrameKind.PIECE) {
                 piece(frame, missing.get(i));
             } else if (missing.get(i)) {
+                if (!takeRoom(PeerRoom.LOG, frame.frameBytes())) {
+                    settle();
+                    return false;
+                }
                 send(frame);
             } else {
                 book.held(frame.id());
@@ -117,6 +128,16 @@ final class FrameSender implements Overtaker.Line {
             }
         }
         connection.put().flush();
+        return true;
+    }
+
+    @Override
+    public boolean takeRoom(UUID sender, int bytes) throws IOException {
+        if (room.isStale()) {
+            settle();
+            room.heard(client.status());
+        }
+        return room.take(sender, bytes);
     }
 
     @Override

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.LongSupplier;
@@ -46,6 +47,9 @@ final class Overtaker {
 
         /** Which of these the peer lacks. */
         BitSet missing(List<ChunkId> ids) throws IOException;
+
+        /** Takes room at the peer for a frame of this client; false when there is none for it. */
+        boolean takeRoom(UUID client, int bytes) throws IOException;
 
         /** Sends a DATA or NODE frame. */
         void put(byte[] frame) throws IOException;
@@ -81,6 +85,9 @@ final class Overtaker {
 
         long usedNanos;
         boolean over;
+
+        /** Until the next look: its client has no room at the peer. */
+        boolean waits;
 
         Piece(ChunkId id) {
             this.id = id;
@@ -157,6 +164,7 @@ final class Overtaker {
                     piece.over = true;
                 }
             }
+            piece.waits = false;
             now.put(id, piece);
         }
         pieces = now;
@@ -170,7 +178,9 @@ final class Overtaker {
                 oldest.putIfAbsent(piece.client, piece);
             }
         }
-        return oldest.values().stream().min(Comparator.comparingLong(piece -> piece.usedNanos));
+        return oldest.values().stream()
+                .filter(piece -> !piece.waits)
+                .min(Comparator.comparingLong(piece -> piece.usedNanos));
     }
 
     private void step(Piece piece, Line line, long end) throws IOException {
@@ -220,11 +230,11 @@ final class Overtaker {
         for (int i = first; i >= 0; i = missing.nextSetBit(i + 1)) {
             int number = numbers.get(i);
             over = over || i > first && nanos.getAsLong() - end >= 0;
+            over = over || !send(piece, ids.get(i), line);
             if (over) {
                 piece.toOffer.add(number);
                 continue;
             }
-            line.put(local.read(ids.get(i)));
             sent.add(number);
             if (frames.kind(number) == FrameKind.NODE) {
                 for (ChunkId child : frames.children(ids.get(i))) {
@@ -233,6 +243,16 @@ final class Overtaker {
             }
         }
         line.settle();
+    }
+
+    /** False when the piece's client has no room for it. */
+    private boolean send(Piece piece, ChunkId id, Line line) throws IOException {
+        byte[] frame = local.read(id);
+        piece.waits = !line.takeRoom(Objects.requireNonNull(piece.client), frame.length);
+        if (!piece.waits) {
+            line.put(frame);
+        }
+        return !piece.waits;
     }
 
     private int number(ChunkId id) throws StoreException.Missing {

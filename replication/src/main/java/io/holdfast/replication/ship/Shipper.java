@@ -5,6 +5,7 @@ import io.grpc.Context;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
+import io.holdfast.agent.storage.StoreStatus;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
@@ -76,6 +77,7 @@ public final class Shipper implements AutoCloseable {
     volatile LongSupplier turns = System::nanoTime;
 
     private final Overtaker overtaker;
+    private final PeerRoom room;
     private final Context.CancellableContext calls = Context.ROOT.withCancellation();
     private final Thread thread;
 
@@ -133,6 +135,7 @@ public final class Shipper implements AutoCloseable {
                         () -> expected.get(),
                         options.retryDamage(),
                         () -> turns.getAsLong());
+        this.room = new PeerRoom(options.retryDamage(), System::nanoTime);
         this.client =
                 new StorageClient(
                         peer,
@@ -268,7 +271,7 @@ public final class Shipper implements AutoCloseable {
                     book.piecesCommitted(),
                     meter.now(),
                     Optional.ofNullable(lastContact),
-                    lastError,
+                    lastError.isEmpty() ? room.complaint() : lastError,
                     book.damageList(),
                     book.unshippedList());
         } finally {
@@ -533,7 +536,8 @@ public final class Shipper implements AutoCloseable {
         Run(StorageSession session, StorageClient.PutStream put) {
             this.session = session;
             this.put = put;
-            this.sender = new FrameSender(local, peerName, client, book, meter, overtaker, this);
+            this.sender =
+                    new FrameSender(local, peerName, client, book, meter, overtaker, room, this);
         }
 
         @Override
@@ -555,10 +559,12 @@ public final class Shipper implements AutoCloseable {
                     idle();
                 } else if (waited || isWorthARound(batch)) {
                     waited = false;
-                    sender.ship(batch);
+                    if (!sender.ship(batch)) {
+                        overtakeOnly();
+                    }
                 } else {
                     waited = true;
-                    gather();
+                    restUnlessStopped(GATHER);
                 }
                 long durable = put.durableSequence();
                 if (durable > before) {
@@ -579,18 +585,24 @@ public final class Shipper implements AutoCloseable {
                             >= GATHER_BYTES;
         }
 
-        private void gather() {
-            lock.lock();
-            try {
-                restUnlessStopped(GATHER);
-            } finally {
-                lock.unlock();
+        /** The log waits for room, until it is time to ask the peer again. */
+        private void overtakeOnly() throws IOException {
+            long began = System.nanoTime();
+            while (goOn() && System.nanoTime() - began < options.retryDamage().toNanos()) {
+                if (!overtaker.takeTurn(sender)) {
+                    restUnlessStopped(options.poll());
+                }
             }
         }
 
         private void restUnlessStopped(Duration atMost) {
-            if (!closed && !paused) {
-                rest(atMost);
+            lock.lock();
+            try {
+                if (!closed && !paused) {
+                    rest(atMost);
+                }
+            } finally {
+                lock.unlock();
             }
         }
 
@@ -609,11 +621,14 @@ public final class Shipper implements AutoCloseable {
             put.awaitDurable(sender.sent());
             book.durable(sender.sent());
             overtaker.forget();
+            room.level();
             advanced();
             meter.reached(book.position());
             long now = System.nanoTime();
             if (now - heardAt >= (calm ? CALM : options.heartbeat()).toNanos()) {
-                UUID incarnation = client.status().incarnation();
+                StoreStatus peer = client.status();
+                room.heard(peer);
+                UUID incarnation = peer.incarnation();
                 heardAt = now;
                 if (!incarnation.equals(session.storeIncarnation())) {
                     throw new RemoteException.Unavailable(

@@ -39,6 +39,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -560,6 +561,29 @@ class ShipperTest {
         shipper.turns = () -> nanos.addAndGet(1_000_000);
         shipper.expect(() -> List.of(expected));
         return shipper;
+    }
+
+    /** The flood has room at its own site, and is larger than the other site's disk. */
+    @Test
+    void oneClientDoesNotFillASmallerPeer() throws Exception {
+        peer.onDiskOf(20_000_000);
+        ChunkId flood = commit(local, TestFrames.ofAnother(1, 1_500, 20_000));
+        List<ChunkId> expected = new CopyOnWriteArrayList<>(List.of(flood));
+        Shipper shipper = shipper(local);
+        shipper.expect(() -> expected);
+        shipper.start();
+        await("all that the flood may take", () -> peer.usage().freeBytes() < 1_600_000);
+
+        ChunkId header = commit(local, TestFrames.piece(2, 20, 20_000));
+        expected.add(header);
+        await("the backup of another client", () -> peer.holds(header));
+        assertThat(peer.holds(flood)).isFalse();
+        assertThat(shipper.status().lastError()).contains("No space left");
+
+        peer.onDiskOf(100_000_000);
+        await("the flood", () -> peer.holds(flood));
+        awaitCaughtUp(shipper);
+        await("no complaint", () -> shipper.status().lastError().isEmpty());
     }
 
     /** In the order of the log the small piece comes last. */

@@ -69,7 +69,12 @@ final class TestFrames {
 
     /** A piece of another client, of so many chunks of 1 kB. */
     static Piece ofAnother(long seed, int chunks) {
-        return piece(new UUID(66, 6), seed, piece(seed, chunks, 1_000).chunks());
+        return ofAnother(seed, chunks, 1_000);
+    }
+
+    /** The same with chunks of so many bytes. */
+    static Piece ofAnother(long seed, int chunks, int bytes) {
+        return piece(new UUID(66, 6), seed, piece(seed, chunks, bytes).chunks());
     }
 
     private static Piece piece(UUID client, long seed, List<byte[]> frames) {

@@ -1,0 +1,57 @@
+package io.holdfast.agent.storage;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * What one sender has sent to a store, and how much room it must leave to others for that. A day's bound alone would not do:
+ * whoever may take half of the rest each day has all of it within a week. Thread-safe.
+ */
+public final class Share {
+    /** Frames that everybody may send within a day while there is any room. */
+    static final long FEW_FRAMES = 1 << 16;
+
+    private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
+
+    /** Since this process began. */
+    private long frames;
+
+    private long bytes;
+    private long day;
+    private long dayFrames;
+    private long dayBytes;
+
+    /** Of a sender that has sent nothing. Times are those of {@link System#nanoTime}. */
+    public Share(long now) {
+        this.day = now;
+    }
+
+    /** Begins another day, when one has passed. */
+    public synchronized void at(long now) {
+        if (now - day >= DAY_NANOS) {
+            day = now;
+            dayFrames = 0;
+            dayBytes = 0;
+        }
+    }
+
+    /** Counts frames, and their bytes. */
+    public synchronized void sent(int more, long moreBytes) {
+        frames += more;
+        bytes += moreBytes;
+        dayFrames += more;
+        dayBytes += moreBytes;
+    }
+
+    /**
+     * As many bytes as it has sent within a day, but no more than a tenth of the disk, so that a large backup is
+     * refused only where little is free; and as many as it has sent at all, but no more than a fiftieth.
+     */
+    public synchronized long leavesBytes(long disk) {
+        return Math.max(Math.min(dayBytes, disk / 10), Math.min(bytes, disk / 50));
+    }
+
+    /** As many as it has sent at all, but no more than a quarter; few are welcome every day. */
+    synchronized long leavesFrames(long all) {
+        return dayFrames <= FEW_FRAMES ? 0 : Math.min(frames, all / 4);
+    }
+}

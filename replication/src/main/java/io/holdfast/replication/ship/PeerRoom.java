@@ -1,0 +1,83 @@
+package io.holdfast.replication.ship;
+
+import io.holdfast.agent.storage.Share;
+import io.holdfast.agent.storage.StoreStatus;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+
+/**
+ * Shares out the last room on the peer's disk, as a storage does among its agents. That disk may be the smaller one, and one
+ * client could fill it long before its own storage refuses it. The log's order knows no clients, so it has one {@link Share}, and
+ * stops early. In the rest, complete backups go on ({@link Overtaker}), each client with a share of its own.
+ *
+ * <p>No agent is refused for the peer's sake: it would learn what others store, and could have them refused.
+ *
+ * <p>Only the shipper's thread comes here, but for {@link #complaint}.
+ */
+final class PeerRoom {
+    /** Stands for the log's order, where a client is asked for. */
+    static final UUID LOG = new UUID(0, 0);
+
+    private final Map<UUID, Share> shares = new HashMap<>();
+    private final long freshNanos;
+    private final LongSupplier nanos;
+    private long heardAt;
+    private boolean heard;
+
+    /** As the peer has told it, less what was sent since. */
+    private long roomBytes;
+
+    private long diskBytes;
+    private volatile boolean logWaits;
+
+    /** @param fresh how long it counts what the peer has told */
+    PeerRoom(Duration fresh, LongSupplier nanos) {
+        this.freshNanos = fresh.toNanos();
+        this.nanos = nanos;
+    }
+
+    /** Whether the peer must be asked before {@link #take}. */
+    boolean isStale() {
+        return !heard || nanos.getAsLong() - heardAt >= freshNanos;
+    }
+
+    /** Notes what the peer says while nothing is on its way there. */
+    void heard(StoreStatus peer) {
+        heard = true;
+        heardAt = nanos.getAsLong();
+        roomBytes = peer.roomBytes();
+        diskBytes = peer.diskBytes();
+    }
+
+    /** Counts a frame that is about to be sent for a client or the {@link #LOG}; false when it must wait. */
+    boolean take(UUID sender, int bytes) {
+        long now = nanos.getAsLong();
+        Share share = shares.computeIfAbsent(sender, _ -> new Share(now));
+        share.at(now);
+        // An older program does not tell its disk.
+        boolean fits = diskBytes == 0 || roomBytes - bytes >= share.leavesBytes(diskBytes);
+        if (fits) {
+            share.sent(1, bytes);
+            roomBytes -= bytes;
+        }
+        if (sender.equals(LOG)) {
+            logWaits = !fits;
+        }
+        return fits;
+    }
+
+    /** Notes that the peer has all of the log. */
+    void level() {
+        logWaits = false;
+    }
+
+    /** Why the log's order waits, for people; empty while it does not. */
+    String complaint() {
+        return logWaits
+                ? "No space left on the other storage's disk but for complete backups of clients that have sent little. Make room there"
+                : "";
+    }
+}
