@@ -572,7 +572,7 @@ class ShipperTest {
         Shipper shipper = shipper(local);
         shipper.expect(() -> expected);
         shipper.start();
-        await("all that the flood may take", () -> peer.usage().freeBytes() < 1_600_000);
+        await("the flood's end", () -> shipper.status().lastError().contains("No space left"));
 
         ChunkId header = commit(local, TestFrames.piece(2, 20, 20_000));
         expected.add(header);
