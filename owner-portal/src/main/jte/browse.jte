@@ -4,7 +4,7 @@
 @import io.holdfast.node.console.restore.*
 @param Stay stay
 @param RestorePages.Choice model
-!{var system = model.system(); var at = "/systems/" + system.id() + "/restore"; var root = model.point().dataPiece();}
+!{var system = model.system(); var at = "/systems/" + system.id() + "/restore"; var root = model.point().root();}
 @template.page(stay = stay, title = "Restore " + system.name(), at = "data", content = @`
   <div class="narrow center stack">
     <div><a class="crumb" href="/">My data /</a><h1>What do you want back of ${system.name()}?</h1></div>

@@ -13,13 +13,13 @@
   @endif
   <div class="cols wide">
     <section class="stack" aria-labelledby="path">
-      <header class="row apart"><h2 id="path" class="path">@for(String folder : model.above())<a href="${model.link(folder)}">${folder.equals(piece.dataPiece()) ? folder : Selection.name(folder)}</a>${folder.equals("/") ? " " : " / "}@endfor${model.above().isEmpty() ? model.path() : Selection.name(model.path())}</h2>
+      <header class="row apart"><h2 id="path" class="path">@for(String folder : model.above())<a href="${model.link(folder)}">${folder.equals(piece.root()) ? folder : Selection.name(folder)}</a>${folder.equals("/") ? " " : " / "}@endfor${model.above().isEmpty() ? model.path() : Selection.name(model.path())}</h2>
         @if(model.error() == null && !model.isFile())<span class="soft">${model.range()}</span>@endif</header>
       @if(model.isClosed())
         @template.restore.closed(visit, model)
       @elseif(model.error() != null)
         @template.kit.error(model.error())
-        <p><a href="${model.link(piece.dataPiece())}">See what this backup has</a></p>
+        <p><a href="${model.link(piece.root())}">See what this backup has</a></p>
       @else
         <form action="/restore/where" class="stack">
           @if(model.isFile())@template.restore.file(visit, model)@else@template.restore.folder(visit, model)@endif

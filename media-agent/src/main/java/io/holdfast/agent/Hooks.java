@@ -1,12 +1,11 @@
 package io.holdfast.agent;
 
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.Said;
 import io.holdfast.standard.BackupRules;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
+import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
@@ -16,7 +15,6 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
@@ -25,10 +23,6 @@ import java.util.function.Consumer;
  * write. A node runs the programs of alerts in the same way. Thread-safe.
  */
 public final class Hooks {
-    /** Lines of a program's output that the job's log takes. */
-    private static final int MOST_LINES = 100;
-
-    private static final int MOST_CHARS = 500;
     private static final long POLL_MILLIS = 100;
     private static final Set<PosixFilePermission> BY_OTHERS =
             Set.of(PosixFilePermission.GROUP_WRITE, PosixFilePermission.OTHERS_WRITE);
@@ -112,8 +106,8 @@ public final class Hooks {
         builder.environment().putAll(tells);
         Process process = builder.start();
         Thread.ofVirtual().start(() -> feed(process, input));
-        AtomicReference<String> last = new AtomicReference<>("");
-        Thread reader = Thread.ofVirtual().start(() -> read(process, says, last));
+        Said said = new Said(says);
+        Thread reader = Thread.ofVirtual().start(() -> read(process, said));
         long end = System.nanoTime() + limit.toNanos();
         try {
             while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
@@ -143,7 +137,7 @@ public final class Hooks {
                             + name
                             + " failed with exit code "
                             + process.exitValue()
-                            + (last.get().isEmpty() ? "" : ": " + last.get()));
+                            + (said.lastLine().isEmpty() ? "" : ": " + said.lastLine()));
         }
     }
 
@@ -155,27 +149,9 @@ public final class Hooks {
         }
     }
 
-    private static void read(Process process, Consumer<String> says, AtomicReference<String> last) {
-        int lines = 0;
-        try (BufferedReader output =
-                new BufferedReader(
-                        new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
-            StringBuilder line = new StringBuilder();
-            int c;
-            do {
-                c = output.read();
-                if (c >= 0 && c != '\n') {
-                    if (line.length() < MOST_CHARS) {
-                        line.append((char) c);
-                    }
-                } else if (!line.isEmpty()) {
-                    last.set(line.toString());
-                    line.setLength(0);
-                    if (lines++ < MOST_LINES) {
-                        says.accept(last.get());
-                    }
-                }
-            } while (c >= 0);
+    private static void read(Process process, Said said) {
+        try (InputStream output = process.getInputStream()) {
+            said.read(output);
         } catch (IOException e) {
             // It was ended, and what it had to say with it.
         }

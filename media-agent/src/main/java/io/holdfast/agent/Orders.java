@@ -17,6 +17,7 @@ import io.holdfast.agent.proto.v1.PieceFields;
 import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.storage.StorageClient;
+import io.holdfast.agent.stream.StreamBackup;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.Grants;
 import io.holdfast.agent.wire.RemoteException;
@@ -70,7 +71,6 @@ final class Orders {
         requireDirection(output, "WRITE", "output of a backup");
         requireHere(input, "input");
         Endpoint storage = requireStorage(output, "output");
-        Method method = methods.forSource(input);
         boolean incremental =
                 switch (what.getLevel()) {
                     case "full" -> false;
@@ -91,9 +91,12 @@ final class Orders {
                         id,
                         record(Wire.uuid(what.getPiece(), "piece id"), what.getFields()),
                         chunking);
+        Method.Backup backup =
+                new Method.Backup(input, piece, options.keys(), incremental, epoch, what);
         Method.Transfer transfer =
-                method.source(
-                        new Method.Backup(input, piece, options.keys(), incremental, epoch, what));
+                what.getNamedCount() == 0
+                        ? methods.forSource(input).source(backup)
+                        : StreamBackup.ofSeveral(backup, methods);
         String storageId = Tickets.read(order.getTicket()).getStorage();
         Work work =
                 monitor -> {

@@ -181,10 +181,8 @@ public class RestorePages {
                         ? List.of(choice.path())
                         : stay.fields("name");
         return switch (stay.field("where")) {
-            case "missing" ->
-                    dryRun(stay, choice, names, choice.point().dataPiece(), Overwrite.NEVER);
-            case "replace" ->
-                    dryRun(stay, choice, names, choice.point().dataPiece(), Overwrite.ALWAYS);
+            case "missing" -> dryRun(stay, choice, names, choice.point().root(), Overwrite.NEVER);
+            case "replace" -> dryRun(stay, choice, names, choice.point().root(), Overwrite.ALWAYS);
             default ->
                     dryRun(
                             stay,
@@ -197,7 +195,7 @@ public class RestorePages {
 
     private static HttpResponse<?> dryRun(
             Stay stay, Choice choice, List<String> names, String target, Overwrite overwrite) {
-        var chosen = new Selection(choice.point(), choice.point().dataPiece(), names);
+        var chosen = new Selection(choice.point(), choice.point().root(), names);
         return start(
                 stay,
                 new RestorePlan(chosen, choice.system().id().toString(), target, overwrite),

@@ -10,7 +10,7 @@ import java.util.UUID;
  * @param piece identity of the data piece, UUIDv7
  * @param client identity of the client whose data it is
  * @param clientName its name when the backup was taken
- * @param dataPiece what was backed up: the path or database
+ * @param dataPiece what was backed up: a path, or a named {@link Source}
  * @param type {@code files/full}, {@code files/incremental}, ...
  * @param owner the data owner
  * @param location logical identifier of the backup on its storage
@@ -36,6 +36,11 @@ public record CatalogRecord(
     /** Copies the map, sorted. */
     public CatalogRecord {
         optional = java.util.Collections.unmodifiableSortedMap(new TreeMap<>(optional));
+    }
+
+    /** The path that the top of its tree has; see {@link Source#path}. */
+    public String root() {
+        return Source.path(dataPiece);
     }
 
     /** The same piece, with this size and these fields. */

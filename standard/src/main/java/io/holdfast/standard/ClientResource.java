@@ -1,5 +1,6 @@
 package io.holdfast.standard;
 
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,7 +16,8 @@ import java.util.regex.Pattern;
  * @param address where its media agent listens at the local site, with a port
  * @param drAddress where its system at the DR site listens, with a port; a client without one is
  *     suspended in DR mode (F25, F63)
- * @param sources what is backed up, for example {@code /home} and {@code /etc}; absolute
+ * @param sources what is backed up, for example {@code /home} and {@code /etc}: absolute paths, and named
+ *     {@link Source}s such as {@code postgres://orders}
  * @param critical whether business goes on at DR only with it; kept as the category
  * @param owner the data owner
  * @param domainKey name of its domain-key resource
@@ -46,6 +48,12 @@ public record ClientResource(
     private static final Pattern ROUNDABOUT = Pattern.compile("/(\\.{0,2}/|\\.{1,2}$)");
     private static final int MOST_SOURCE_CHARS = 8_000;
 
+    /** Of a named source: it is the name of a folder in its pieces. */
+    private static final int MOST_NAME_BYTES = 255;
+
+    /** As {@code user:password@host} in the URL of a database. */
+    private static final Pattern LOGIN = Pattern.compile("^[^/:@]*:[^/@]*@");
+
     /** Checks every field, and copies the list. */
     public ClientResource {
         ResourceInfo.require("client name", name);
@@ -55,11 +63,18 @@ public record ClientResource(
         ResourceInfo.require("client domain key", domainKey);
         ResourceInfo.require("client group", group);
         catalog.ifPresent(c -> ResourceInfo.require("client catalog", c));
-        sources = sources.stream().map(s -> s.replaceAll("(?<=.)/+$", "")).distinct().toList();
+        sources = sources.stream().map(ClientResource::canonical).distinct().toList();
         for (String source : sources) {
+            if (Source.isNamed(source)) {
+                requireNamed(source, sources.size() == 1);
+                continue;
+            }
             if (!source.startsWith("/") || source.length() > 4096) {
                 throw new FormatException(
-                        "client source path", source, 0, "an absolute path of at most 4096");
+                        "client source path",
+                        source,
+                        0,
+                        "an absolute path of at most 4096, or METHOD://NAME as postgres://orders");
             }
             Matcher roundabout = ROUNDABOUT.matcher(source);
             if (roundabout.find()) {
@@ -110,6 +125,46 @@ public record ClientResource(
                 BackupRules.NONE);
     }
 
+    private static String canonical(String source) {
+        return Source.isNamed(source)
+                ? Source.parse(source).toString()
+                : source.replaceAll("(?<=.)/+$", "");
+    }
+
+    /**
+     * Refuses a named source that no client may have.
+     *
+     * @param alone whether it is the only source of its backup
+     */
+    public static void requireNamed(String source, boolean alone) {
+        Source named = Source.parse(source);
+        if (LOGIN.matcher(named.what()).find() || hasPassword(named)) {
+            // The text is not repeated: errors are logged.
+            throw new FormatException(
+                    "client source",
+                    named.method() + "://...",
+                    0,
+                    "a name without a password: that belongs into a file on the client");
+        }
+        if (named.isTree() && !alone) {
+            throw new FormatException(
+                    "client source", source, 0, "no other source beside files of another system");
+        }
+        String folder = Source.path(source).substring(named.method().length() + 3);
+        if (folder.getBytes(StandardCharsets.UTF_8).length > MOST_NAME_BYTES) {
+            throw new FormatException(
+                    "client source", source, 0, "a name of at most " + MOST_NAME_BYTES + " bytes");
+        }
+    }
+
+    private static boolean hasPassword(Source named) {
+        return named.params().stream()
+                .anyMatch(p ->
+                        p instanceof Identifier.Param.KeyValue(String key, _)
+                                ? key.equalsIgnoreCase("password")
+                                : p.value().startsWith("password="));
+    }
+
     private static void requirePort(String what, Endpoint endpoint) {
         if (endpoint.port().isEmpty()) {
             throw new FormatException(
@@ -119,6 +174,9 @@ public record ClientResource(
 
     /** The folder that all sources are in; a source that is alone, itself. */
     public String sourcePath() {
+        if (sources.size() > 1 && sources.stream().anyMatch(Source::isNamed)) {
+            return "/";
+        }
         String common = sources.getFirst();
         for (String source : sources) {
             while (!isIn(source, common)) {
@@ -129,14 +187,17 @@ public record ClientResource(
         return common;
     }
 
-    /** Whether a path is a folder, or below it. */
+    /** Whether a path is a folder, or below it. A named source is in itself alone. */
     public static boolean isIn(String path, String folder) {
-        return path.equals(folder) || path.startsWith(folder.endsWith("/") ? folder : folder + "/");
+        return path.equals(folder)
+                || path.startsWith(folder.endsWith("/") ? folder : folder + "/")
+                        && !Source.isNamed(folder);
     }
 
     /** The sources, without those in others, where they are not all that is in {@link #sourcePath}; else none. */
     public List<String> parts() {
         return sources.contains(sourcePath())
+                        && (sources.size() == 1 || sources.stream().noneMatch(Source::isNamed))
                 ? List.of()
                 : sources.stream()
                         .filter(one ->

@@ -59,7 +59,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
     private static final Pattern METHOD = Pattern.compile("[A-Z][A-Z0-9_.-]{0,63}");
     private static final Pattern KEY = Pattern.compile("[A-Za-z][A-Za-z0-9_-]{0,63}");
     private static final String PARAM_RESERVED = ",?%";
-    private static final String LOCATION_RESERVED = "?%";
+    static final String LOCATION_RESERVED = "?%";
     private static final String HEX = "0123456789ABCDEF";
 
     /** Copies the list and checks every part and the length of the printed form. */
@@ -218,7 +218,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
         return last;
     }
 
-    private static List<Param> params(String text, int from, int to) {
+    static List<Param> params(String text, int from, int to) {
         List<Param> params = new ArrayList<>();
         int start = from;
         while (start <= to) {
@@ -258,7 +258,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
         return at;
     }
 
-    private static String decode(String text, int from, int to) {
+    static String decode(String text, int from, int to) {
         int percent = text.indexOf('%', from);
         if (percent < 0 || percent >= to) {
             return text.substring(from, to);
@@ -296,7 +296,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
         return c > 'f' ? -1 : Character.digit(c, 16);
     }
 
-    private static void requirePrintable(String text) {
+    static void requirePrintable(String text) {
         requireScalars(text);
         for (int i = 0; i < text.length(); i++) {
             if (Character.isISOControl(text.charAt(i))) {
@@ -342,7 +342,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
         return out.toString();
     }
 
-    private static String print(Param param) {
+    static String print(Param param) {
         return switch (param) {
             case Param.Positional(String value) -> {
                 String raw = escape(value, PARAM_RESERVED);
@@ -359,7 +359,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
         };
     }
 
-    private static String escape(String value, String reserved) {
+    static String escape(String value, String reserved) {
         StringBuilder out = new StringBuilder(value.length() + 8);
         for (int i = 0; i < value.length(); i++) {
             char c = value.charAt(i);

@@ -195,7 +195,7 @@ final class OwnerRules {
                         && COPY.matcher(target.substring(folder.length())).matches()
                         && Objects.toString(asked.overwrite(), "refuse").equals("refuse");
         require(
-                (isCopy || target.equals(piece.dataPiece()))
+                (isCopy || target.equals(piece.root()))
                         && Objects.toString(asked.from(), "").isEmpty()
                         && !asked.numericOwners(),
                 "restore to any place but where the files were, or a new folder in the test folder");

@@ -36,7 +36,7 @@ final class BackupCommand extends ApiCommand {
     @Option(
             names = "--source",
             paramLabel = "PATH",
-            description = "Another path than the client's.")
+            description = "Another source than the client's: a path, or METHOD://NAME.")
     private @Nullable String source;
 
     @Option(

@@ -2,20 +2,24 @@ package io.holdfast.node.cli;
 
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.standard.ClientResource;
-import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.GroupResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Identifier.Param.KeyValue;
-import io.holdfast.standard.Identifier.Param.Positional;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.Source;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -35,14 +39,27 @@ final class JobCommand {
                 "Start a job from two identifiers, as 'jobs ID' shows those of any other.",
                 "A client's folder into a device is a backup; a data piece into a client's folder"
                         + " is a restore.",
-                "With READ:snap a backup reads a snapshot of the folder, which must be on btrfs."
+                "The first parameter names a method, as READ:postgres; READ:snap reads a snapshot."
             },
             footer = {
                 "",
                 "Example: holdfast job run '10.10.11.22:3456?READ?/home' \\",
-                "             '10.10.11.44:6543?WRITE:dedupe?/mtree/backup'"
+                "             '10.10.11.44:6543?WRITE:dedupe?/mtree/backup'",
+                "         holdfast job run '10.10.11.44:6543?READ:piece:0192...' \\",
+                "             '10.10.11.22:3456?WRITE:postgres?copy'"
             })
     static final class Run extends ApiCommand {
+        /** The params of an output that say how to restore, and not where. */
+        private static final List<String> OF_RESTORE =
+                List.of(
+                        "from:",
+                        "include:",
+                        "without:",
+                        "overwrite",
+                        "overwrite:",
+                        "dry-run",
+                        "numeric-owners");
+
         @Parameters(index = "0", paramLabel = "INPUT", description = "HOST:PORT?READ...?LOCATION")
         private String from = "";
 
@@ -60,8 +77,16 @@ final class JobCommand {
                 description = "Wait for the outcome. Default: yes.")
         private boolean waits;
 
+        @Option(
+                names = "--passphrase-file",
+                paramLabel = "FILE",
+                description =
+                        "To restore a piece of another client. First line: the passphrase that opens the"
+                                + " data key. Default: ask.")
+        private @Nullable Path passphraseFile;
+
         @Override
-        int run(ClusterClient cluster, Output output) {
+        int run(ClusterClient cluster, Output output) throws IOException {
             Identifier input = Identifier.parse(from);
             Identifier target = Identifier.parse(to);
             if (!input.method().equals("READ") || !target.method().equals("WRITE")) {
@@ -90,31 +115,12 @@ final class JobCommand {
         private Function<NodeApi, JobView> backup(
                 ClusterClient cluster, Identifier input, Identifier target, UUID id) {
             ResourceView client = clientAt(cluster, input.endpoint());
-            String group = ClientResource.of(client.toResource()).group();
-            Endpoint device =
-                    all(cluster, Resource.Type.GROUP).stream()
-                            .filter(g -> g.name().equals(group))
-                            .map(g -> GroupResource.of(g.toResource()).device())
-                            .flatMap(name ->
-                                    all(cluster, Resource.Type.DEVICE).stream()
-                                            .filter(d -> d.name().equals(name)))
-                            .map(d -> DeviceResource.of(d.toResource()).storage())
-                            .findFirst()
-                            .orElse(target.endpoint());
-            if (!device.equals(target.endpoint())) {
-                throw new Problem(
-                        ExitCode.FAILED,
-                        "The backups of client "
-                                + client.name()
-                                + " go to "
-                                + device
-                                + ", not to "
-                                + target.endpoint()
-                                + "; nothing was started.",
-                        "Name that one, or give the client a group with another device.");
+            ClientResource view = ClientResource.of(client.toResource());
+            Optional<Source> named = Source.of(input);
+            if (named.isEmpty()) {
+                requireObeyed(input, view);
             }
-            requireObeyed(input, ClientResource.of(client.toResource()));
-            String source = source(input, ClientResource.of(client.toResource()));
+            String source = named.isPresent() ? named.get().toString() : source(input, view);
             return api ->
                     api.startBackup(
                             new Requests.Backup(
@@ -122,13 +128,14 @@ final class JobCommand {
                                     source,
                                     full ? "full" : "incremental",
                                     id,
-                                    input.has("snap")));
+                                    named.isEmpty() && input.has("snap"),
+                                    target.toString()));
         }
 
         /** Refuses a parameter that the backup would not follow. */
         private static void requireObeyed(Identifier input, ClientResource client) {
             for (Identifier.Param param : input.params()) {
-                String name = param instanceof KeyValue(String key, _) ? key + ":" : param.value();
+                String name = name(param);
                 if (!List.of("files", "snap", "source:").contains(name)
                         && !(name.equals("one-file-system") && client.rules().oneFileSystem())) {
                     throw new Problem(
@@ -138,7 +145,7 @@ final class JobCommand {
                                     + " would not follow the parameter '"
                                     + name
                                     + "'; nothing was started.",
-                            "Write HOST:PORT?READ?FOLDER, or HOST:PORT?READ:snap?FOLDER. All else is the client's: holdfast client set --help.");
+                            "Write HOST:PORT?READ?FOLDER, with snap, device:NAME or IP:HOST at most. All else is the client's: holdfast client set --help.");
                 }
             }
         }
@@ -169,27 +176,84 @@ final class JobCommand {
                     .toList();
         }
 
-        private static Function<NodeApi, JobView> restore(
-                ClusterClient cluster, Identifier input, Identifier target, UUID id) {
-            UUID piece =
-                    PieceChoice.find(cluster, input.param("piece").orElseThrow(), null)
-                            .piece()
-                            .piece();
-            ResourceView client = clientAt(cluster, target.endpoint());
-            List<String> include = values(target, "include");
+        private Function<NodeApi, JobView> restore(
+                ClusterClient cluster, Identifier input, Identifier target, UUID id)
+                throws IOException {
+            PieceView piece =
+                    PieceChoice.find(cluster, input.param("piece").orElseThrow(), null).piece();
+            requireKeptAt(piece, input);
+            String client = clientAt(cluster, target.endpoint()).id().toString();
+            Identifier place =
+                    new Identifier(
+                            target.endpoint(),
+                            target.method(),
+                            target.params().stream()
+                                    .filter(p -> !OF_RESTORE.contains(name(p)))
+                                    .toList(),
+                            target.location());
+            Optional<Source> named = Source.of(place);
+            if (named.isEmpty()
+                    && !place.params().stream().allMatch(p -> name(p).equals("files"))) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "A restore of files would not follow the parameter '"
+                                + name(place.params().getLast())
+                                + "'; nothing was started.",
+                        "Write HOST:PORT?WRITE?FOLDER, with any of: "
+                                + String.join(" ", OF_RESTORE));
+            }
+            String from =
+                    target.param("from")
+                            .or(() -> named.flatMap(n -> folderOf(piece, n)))
+                            .orElse(null);
+            String grant = PieceGrant.make(cluster, piece.piece(), client, passphraseFile);
             return api ->
                     api.startRestore(
                             new Requests.Restore(
-                                    piece,
-                                    client.id().toString(),
-                                    target.location(),
-                                    target.param("from").orElse(null),
-                                    include,
+                                    piece.piece(),
+                                    client,
+                                    Source.place(place),
+                                    from,
+                                    values(target, "include"),
                                     Overwrite.of(target).word(),
-                                    target.params().contains(new Positional("dry-run")),
+                                    target.has("dry-run"),
                                     target.has("numeric-owners"),
                                     id,
-                                    null));
+                                    grant));
+        }
+
+        private static void requireKeptAt(PieceView piece, Identifier input) {
+            if (Stream.of(piece.location().logical(), piece.location().physical())
+                    .filter(Objects::nonNull)
+                    .noneMatch(at -> Identifier.parse(at).endpoint().equals(input.endpoint()))) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "Piece "
+                                + piece.piece()
+                                + " is not kept at "
+                                + input.endpoint()
+                                + "; nothing was started.",
+                        "It is at " + piece.location().logical() + ".");
+            }
+        }
+
+        /** Where a piece of several sources has the one that is meant: of that name, or else the only one of that method. */
+        private static Optional<String> folderOf(PieceView piece, Source target) {
+            List<Source> fitting =
+                    piece.sources().stream()
+                            .filter(source ->
+                                    Source.isNamed(source) && !source.equals(piece.dataPiece()))
+                            .map(Source::parse)
+                            .filter(source -> source.method().equals(target.method()))
+                            .toList();
+            return fitting.stream()
+                    .filter(source -> fitting.size() == 1 || source.what().equals(target.what()))
+                    .findFirst()
+                    .map(source -> Source.path(source.toString()).substring(1));
+        }
+
+        private static String name(Identifier.Param param) {
+            return param instanceof KeyValue(String key, _) ? key + ":" : param.value();
         }
 
         private static List<ResourceView> all(ClusterClient cluster, Resource.Type type) {

@@ -5,6 +5,7 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.Source;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -25,7 +26,7 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
     /** What a command's help says of it. */
     static final String HELP =
             "An id as pieces shows it, its beginning, ID:/PATH, or CLIENT:/PATH for the newest backup of"
-                    + " that.";
+                    + " that. A database stands for a path: CLIENT:postgres://orders.";
 
     private static final int MOST_COUNTED = 5_000;
     private static final Set<String> GONE = Set.of("EXPIRED", "LOST");
@@ -84,7 +85,7 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
     private PieceChoice at(String meant) {
         return new PieceChoice(
                 piece,
-                below(piece.dataPiece(), meant)
+                below(piece.root(), pathOf(meant))
                         .orElseThrow(() ->
                                 new Problem(
                                         ExitCode.USAGE,
@@ -134,7 +135,7 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
 
     private static PieceChoice newest(
             ClusterClient cluster, String name, UUID client, String path, @Nullable String at) {
-        if (!path.isEmpty() && !path.startsWith("/")) {
+        if (!path.isEmpty() && !path.startsWith("/") && !Source.isNamed(path)) {
             throw new Problem(
                     ExitCode.USAGE,
                     "'" + path + "' is not a path of client " + name + ".",
@@ -180,18 +181,34 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
     }
 
     /** The backups of a client that may have a path, newest first. */
-    static List<PieceChoice> having(ClusterClient cluster, UUID client, String path) {
+    static List<PieceChoice> having(ClusterClient cluster, UUID client, String meant) {
+        String path = pathOf(meant);
         return PiecePages.of(
                         client.toString(),
                         filter -> cluster.readNewest(true, api -> api.pieces(filter)))
                 .filter(p -> !GONE.contains(p.state()))
-                .filter(p ->
-                        p.sources().stream()
-                                .anyMatch(s ->
-                                        ClientResource.isIn(path, s)
-                                                || ClientResource.isIn(s, path)))
-                .flatMap(p -> below(p.dataPiece(), path).map(b -> new PieceChoice(p, b)).stream())
+                .filter(p -> p.sources().stream().anyMatch(source -> mayHave(source, path)))
+                .flatMap(p -> below(p.root(), path).map(b -> new PieceChoice(p, b)).stream())
                 .toList();
+    }
+
+    /** A backup of all files has no database. */
+    private static boolean mayHave(String source, String path) {
+        String at = Source.path(source);
+        return ClientResource.isIn(at, path)
+                || ClientResource.isIn(path, at)
+                        && (Source.isNamed(source) || !Source.isInFolder(path));
+    }
+
+    private static String pathOf(String meant) {
+        return Source.isNamed(meant) ? Source.path(Source.parse(meant).toString()) : meant;
+    }
+
+    /** The named source that is meant; empty when files are. */
+    Optional<Source> named() {
+        return Source.at(path.isEmpty() ? piece.root() : "/" + path)
+                .filter(piece.sources()::contains)
+                .map(Source::parse);
     }
 
     /**
@@ -214,7 +231,7 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
                     "Name one, or leave it out for everything. Is a variable of your script not"
                             + " set?");
         }
-        String below = name.startsWith("/") ? below(piece.dataPiece(), name).orElse(name) : name;
+        String below = name.startsWith("/") ? below(piece.root(), name).orElse(name) : name;
         if (path.isEmpty() || ClientResource.isIn("/" + below, "/" + path)) {
             return below;
         }
@@ -229,9 +246,10 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
 
     /** Whether all that is meant is in a source that this backup does not have whole: an older one has more. */
     private boolean lacks(String path) {
-        String meant = path.isEmpty() ? piece.dataPiece() : path;
+        String meant = path.isEmpty() ? piece.root() : pathOf(path);
         return path.isEmpty() && piece.optional().containsKey("partial")
-                || piece.lacks().stream().anyMatch(source -> ClientResource.isIn(meant, source));
+                || piece.lacks().stream()
+                        .anyMatch(source -> ClientResource.isIn(meant, Source.path(source)));
     }
 
     /** A path as it is below a source; empty when it is not there. */

@@ -3,11 +3,18 @@ package io.holdfast.node.cli;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
+import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.Source;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Stack;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -22,13 +29,15 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "restore",
         description =
-                "Restore a backup, or a part of it, onto any client and wait for the outcome.",
+                "Restore a backup, a part of it, or a database onto any client and wait for the outcome.",
         footer = {
             "",
             "Example: holdfast restore db1:/etc/fstab --at yesterday --target /tmp/old",
             "         holdfast restore 0192... --to crit --target /home/restored \\",
             "             --include docs --include mail/inbox",
             "         holdfast restore db1:/srv --target /srv --overwrite older --dry-run",
+            "         holdfast restore db1:postgres://orders --target postgres://copy",
+            "         holdfast restore db1:mariadb://shop --until '2026-12-19 14:30' --overwrite",
             "         holdfast restore 0192... --to other --target /tmp/home \\",
             "             --passphrase-file passphrase.txt"
         })
@@ -45,6 +54,14 @@ final class RestoreCommand extends ApiCommand {
     private @Nullable String at;
 
     @Option(
+            names = "--until",
+            paramLabel = "TIME",
+            description =
+                    "Of a database whose logs are kept: with all that was committed before that"
+                            + " time. It takes the first backup after it.")
+    private @Nullable String until;
+
+    @Option(
             names = "--to",
             paramLabel = "CLIENT",
             description = "Name or id of the client that receives it. Default: the one it is of.")
@@ -52,12 +69,11 @@ final class RestoreCommand extends ApiCommand {
 
     @Option(
             names = "--target",
-            required = true,
             paramLabel = "DIR",
             description =
                     "Folder on that client. What is in the folder that you name comes into it; a file"
-                            + " keeps its name.")
-    private String target = "";
+                            + " keeps its name. Or METHOD://NAME, for a database; by default the name that it had.")
+    private @Nullable String target;
 
     @Option(
             names = "--include",
@@ -78,7 +94,7 @@ final class RestoreCommand extends ApiCommand {
                             + " older than the backup's, only those that changed (other size or"
                             + " time: goes on with an interrupted restore), or never. Alone:"
                             + " always. Default: a whole backup needs an empty folder; chosen paths"
-                            + " need only their own names there to be free.")
+                            + " need only their own names there to be free, and so does a database.")
     private @Nullable String overwrite;
 
     @Option(
@@ -127,10 +143,28 @@ final class RestoreCommand extends ApiCommand {
 
     @Override
     int run(ClusterClient cluster, Output output) throws Exception {
-        PieceChoice choice = PieceChoice.find(cluster, what, at);
+        if (until != null && at != null) {
+            throw new Problem(
+                    ExitCode.USAGE,
+                    "--at chooses a backup, and --until a moment between two.",
+                    "Name one of them.");
+        }
+        Instant moment =
+                until == null
+                        ? null
+                        : PointInTime.parse(until, Instant.now(), ZoneId.systemDefault())
+                                .truncatedTo(ChronoUnit.SECONDS);
+        PieceChoice choice =
+                moment == null
+                        ? PieceChoice.find(cluster, what, at)
+                        : LoggedChoice.find(cluster, what, moment);
+        String into = target(choice, moment);
         UUID piece = choice.piece().piece();
         String client = to == null ? choice.piece().client().toString() : to;
-        List<String> paths = choice.within(include);
+        List<String> paths =
+                Source.isNamed(into) && choice.named().isPresent() && include.isEmpty()
+                        ? List.of()
+                        : choice.within(include);
         if (at != null || what.contains(":")) {
             output.note(
                     "From the backup of "
@@ -147,7 +181,7 @@ final class RestoreCommand extends ApiCommand {
                                         + ", piece "
                                         + newer.piece()
                                         + ", is passed over: it is incomplete. To restore from it, name its id."));
-        if (at == null && !piece.toString().startsWith(what)) {
+        if (at == null && until == null && !piece.toString().startsWith(what)) {
             noteStranded(cluster, choice.piece(), output);
         }
         String grant = PieceGrant.make(cluster, piece, client, passphraseFile);
@@ -161,7 +195,7 @@ final class RestoreCommand extends ApiCommand {
                                         new Requests.Restore(
                                                 piece,
                                                 client,
-                                                target,
+                                                into,
                                                 choice.path(),
                                                 paths,
                                                 overwrite,
@@ -174,6 +208,31 @@ final class RestoreCommand extends ApiCommand {
         }
         output.result(job, Jobs.show(job));
         return Jobs.exitCode(job);
+    }
+
+    /** A folder, or a named source with the moment to which its logs are played. */
+    private String target(PieceChoice choice, @Nullable Instant moment) {
+        String into =
+                Optional.ofNullable(target)
+                        .or(() -> choice.named().filter(s -> !s.isTree()).map(Source::toString))
+                        .orElseThrow(() ->
+                                new Problem(
+                                        ExitCode.USAGE,
+                                        "Missing required option: '--target=DIR'.",
+                                        "Name the folder to restore into. A database needs none: CLIENT:postgres://orders."));
+        if (moment == null) {
+            return into;
+        }
+        if (!Source.isNamed(into)) {
+            throw new Problem(
+                    ExitCode.USAGE,
+                    "--until plays the logs of a database, and " + into + " is a folder.",
+                    "Name a database as the target, or choose a backup with --at.");
+        }
+        Source named = Source.parse(into);
+        List<Identifier.Param> params = new ArrayList<>(named.params());
+        params.add(Identifier.keyValue("until", moment.toString()));
+        return new Source(named.method(), named.what(), params).toString();
     }
 
     /** Names the client's newest backup when only a lost site is known to have that. */

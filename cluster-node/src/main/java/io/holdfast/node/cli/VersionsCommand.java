@@ -91,7 +91,7 @@ final class VersionsCommand extends ApiCommand {
         return found.path().equals(choice.path())
                 || choice.path().isEmpty()
                         && "1".equals(choice.piece().optional().get("files"))
-                        && choice.piece().dataPiece().endsWith("/" + found.path());
+                        && choice.piece().root().endsWith("/" + found.path());
     }
 
     private void add(List<Version> versions, ClusterClient cluster, PieceChoice choice) {

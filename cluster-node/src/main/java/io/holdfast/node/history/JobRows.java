@@ -15,6 +15,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Source;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -210,7 +211,7 @@ public final class JobRows {
     }
 
     private static String source(JobRecord job) {
-        return job.job().pairs().getFirst().input().location();
+        return Source.place(job.job().pairs().getFirst().input());
     }
 
     /** How many jobs of its client and kind have failed in a row, up to this one. */

@@ -9,6 +9,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
+import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -83,7 +84,10 @@ public final class Checkpoints {
         if (job.kind().equals("backup")) {
             return by + "; what it had stored is kept";
         }
-        String target = job.job().pairs().getFirst().output().location();
+        String target = Source.place(job.job().pairs().getFirst().output());
+        if (Source.isNamed(target)) {
+            return by + "; no other job goes on with it. Order the restore to " + target + " again";
+        }
         String how =
                 JobPlanner.writesWholePiece(job.job())
                         ? ": holdfast restore "
@@ -148,7 +152,7 @@ public final class Checkpoints {
                 JobPlanner.backup(
                         lookup,
                         client,
-                        source.location(),
+                        Source.place(source),
                         JobPlanner.parts(source),
                         id,
                         JobPlanner.pieceFor(id));

@@ -145,17 +145,27 @@ final class JobEnds {
     }
 
     /** A restore from a piece that lacks what its client has: that is told, too. */
-    private Outcome lacking(JobRecord job, Outcome outcome) {
+    private Outcome lacking(JobRecord job, Outcome said) {
+        if (!isComplete(said) || job.kind().equals("backup")) {
+            return said;
+        }
+        Outcome outcome =
+                NamedSources.asFiles(log.state(), job).map(note -> noted(said, note)).orElse(said);
         List<String> without = JobPlanner.without(job);
-        return without.isEmpty() || !isComplete(outcome)
+        return without.isEmpty()
                 ? outcome
                 : warned(outcome, without.size(), Shrinkage.restored(log.state(), job, without));
     }
 
     private static Outcome warned(Outcome outcome, int warnings, String message) {
-        return outcome.toBuilder()
+        return noted(outcome, message).toBuilder()
                 .setState(Outcome.State.COMPLETED_WITH_WARNINGS)
                 .setWarnings(outcome.getWarnings() + warnings)
+                .build();
+    }
+
+    private static Outcome noted(Outcome outcome, String message) {
+        return outcome.toBuilder()
                 .setMessage(
                         outcome.getMessage().isEmpty()
                                 ? message

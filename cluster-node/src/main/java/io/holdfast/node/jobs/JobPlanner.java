@@ -34,6 +34,7 @@ import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,8 +52,6 @@ import org.jspecify.annotations.Nullable;
  * again from what stands in Raft, and attach to the running job.
  */
 public final class JobPlanner {
-
-    private static final String SOURCE = "source";
 
     /** The param of a restore's output for each source that its piece should have and does not. */
     private static final String WITHOUT = "without";
@@ -114,6 +113,7 @@ public final class JobPlanner {
                 .forEach(pair -> {
                     lookup.physical(pair.input());
                     lookup.physical(pair.output());
+                    NamedSources.ordered(lookup, pair.input());
                 });
         var _ = lookup.key(client);
     }
@@ -130,7 +130,7 @@ public final class JobPlanner {
         return backup(lookup, client, source, List.of(), job, piece);
     }
 
-    /** @param parts absolute paths in {@code source}, to which the backup keeps; none for all of it */
+    /** @param parts absolute paths in {@code source} and named sources, to which the backup keeps; none for all of it */
     static Job backup(
             RecordView lookup,
             Client client,
@@ -145,9 +145,9 @@ public final class JobPlanner {
         if (client.view().rules().oneFileSystem()) {
             read.add(new Positional("one-file-system"));
         }
-        parts.forEach(part -> read.add(new KeyValue(SOURCE, part)));
+        parts.forEach(part -> read.add(new KeyValue(Source.PARAM, part)));
         DeviceResource device = lookup.device(client);
-        Identifier input = new Identifier(client.view().address(), "READ", read, source);
+        Identifier input = NamedSources.input(client.view().address(), source, read);
         Identifier output =
                 new Identifier(
                         device.storage(),
@@ -165,6 +165,9 @@ public final class JobPlanner {
     public static Job fromSnapshot(Job backup) {
         Job.Pair pair = backup.pairs().getFirst();
         Identifier live = pair.input();
+        if (Source.of(live).isPresent()) {
+            return backup; // its method says how it is read
+        }
         List<Identifier.Param> read =
                 Stream.concat(Stream.of(SNAP), live.params().stream().filter(p -> !p.equals(SNAP)))
                         .toList();
@@ -183,14 +186,14 @@ public final class JobPlanner {
                 row.optional()
                         .getOrDefault(SOURCES, "")
                         .lines()
-                        .<Identifier.Param>map(part -> new KeyValue(SOURCE, part))
+                        .<Identifier.Param>map(part -> new KeyValue(Source.PARAM, part))
                         .toList();
         return new Job(
                 job,
                 Optional.empty(),
                 List.of(
                         new Job.Pair(
-                                new Identifier(client.address(), "READ", read, row.dataPiece()),
+                                NamedSources.input(client.address(), row.dataPiece(), read),
                                 Identifier.parse(row.location()))));
     }
 
@@ -248,14 +251,17 @@ public final class JobPlanner {
         if (dryRun) {
             params.add(DRY_RUN);
         }
+        if (Source.isNamed(folder) && !Source.parse(folder).isTree()) {
+            NamedSources.requireRestorable(row, from, include, Source.parse(folder));
+        }
         if (numericOwners) {
             params.add(NUMERIC_OWNERS);
         }
-        if (Owners.jobId(job, target.id()).equals(job) && !folder.equals(row.dataPiece())) {
+        if (Owners.jobId(job, target.id()).equals(job) && !folder.equals(row.root())) {
             // A data owner's copy would bring back, for all users, programs that were mended since.
             params.add(UNPRIVILEGED);
         }
-        List<String> wanted = inPiece(row.dataPiece(), include);
+        List<String> wanted = inPiece(row.root(), include);
         if (from != null && !from.isEmpty()) {
             params.add(new KeyValue(FROM, from));
         }
@@ -265,7 +271,7 @@ public final class JobPlanner {
         if (grant != null) {
             params.add(new KeyValue(GRANT, grant));
         }
-        Identifier output = new Identifier(target.view().address(), "WRITE", params, folder);
+        Identifier output = NamedSources.output(row, target.view().address(), folder, params);
         return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
     }
 
@@ -348,8 +354,8 @@ public final class JobPlanner {
                 pieceOf(job.job()).orElseThrow(),
                 client.id(),
                 client.view().name(),
-                pair.input().location(),
-                "files/" + job.level(),
+                Source.place(pair.input()),
+                NamedSources.type(pair.input(), job.level()),
                 client.view().owner(),
                 location(job.job()).toString(),
                 job.openedMicros(),
@@ -404,7 +410,7 @@ public final class JobPlanner {
                                                 .flatMap(p ->
                                                         below(
                                                                 pair.input().location(),
-                                                                parts(pair.input()),
+                                                                NamedSources.paths(pair.input()),
                                                                 p))
                                                 .toList())
                                 .setExcludeCaches(rules.excludeCaches())
@@ -413,6 +419,8 @@ public final class JobPlanner {
                                 .setRunAfter(rules.runAfter().orElse(""))
                                 .setRunSeconds((int) rules.runLimit().toSeconds())
                                 .setBytesPerSecond(rules.bandwidth().orElse(0L))
+                                .addAllNamed(NamedSources.ordered(lookup, pair.input()))
+                                .setBefore(NamedSources.before(lookup.state(), job))
                                 .addAllMounted(Shrinkage.mounted(lookup.state(), job)))
                 .build();
     }
@@ -423,7 +431,7 @@ public final class JobPlanner {
             return true; // the usual case, which a status asks of every client
         }
         List<String> parts = parts(input);
-        List<String> sources = parts.isEmpty() ? List.of(input.location()) : parts;
+        List<String> sources = parts.isEmpty() ? List.of(Source.place(input)) : parts;
         return client.sources().stream()
                 .allMatch(wanted ->
                         sources.stream().anyMatch(source -> ClientResource.isIn(wanted, source)));
@@ -431,7 +439,7 @@ public final class JobPlanner {
 
     /** The several sources of a backup's input; none where it is all of its location. */
     static List<String> parts(Identifier input) {
-        return values(input, SOURCE);
+        return Source.several(input);
     }
 
     /** The sources that a restore's piece should have, and does not have whole. */
@@ -520,7 +528,7 @@ public final class JobPlanner {
         return lookup.physical(own).endpoint();
     }
 
-    private static List<String> includes(Identifier output) {
+    static List<String> includes(Identifier output) {
         return values(output, "include");
     }
 
@@ -571,12 +579,7 @@ public final class JobPlanner {
     static TicketBody.Builder backupTicket(RecordView lookup, JobRecord job) {
         Client client = clientOf(lookup, job);
         CatalogRecord row = row(lookup, job, 0, Map.of());
-        List<JobRecord> before =
-                lookup.state().jobsOf(client.id()).stream()
-                        .filter(j -> j.pieceHeader().isPresent())
-                        .filter(j -> j.expiredMicros() == 0)
-                        .limit(KNOWN_PIECES)
-                        .toList();
+        List<JobRecord> before = known(lookup.state(), job).toList();
         // Of one that failed, nobody but the agent has seen a number.
         long newest =
                 before.stream()
@@ -593,6 +596,13 @@ public final class JobPlanner {
                 .setMaxBytes(MAX_JOB_BYTES + 4 * newest) // a sum of bounded numbers: see AgentWords
                 .setPiece(Wire.bytes(row.piece()))
                 .setFields(fields(row));
+    }
+
+    /** The jobs whose pieces a backup builds on, newest first. */
+    static Stream<JobRecord> known(ClusterState state, JobRecord backup) {
+        return state.jobsOf(backup.client()).stream()
+                .filter(j -> j.pieceHeader().isPresent() && j.expiredMicros() == 0)
+                .limit(KNOWN_PIECES);
     }
 
     /** What an agent may do with the storage that it reads one piece from. */

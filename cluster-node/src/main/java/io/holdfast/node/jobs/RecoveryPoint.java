@@ -8,6 +8,7 @@ import io.holdfast.node.record.RecordView.Client;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -107,11 +108,7 @@ public record RecoveryPoint(
                 }
                 if (isBackup(job, nowMicros)
                         && job.state() != JobState.OPEN
-                        && job.job()
-                                .pairs()
-                                .getFirst()
-                                .input()
-                                .location()
+                        && Source.place(job.job().pairs().getFirst().input())
                                 .equals(question.source())) {
                     add(job, !question.atBothSites() || job.isProtected());
                 }

@@ -11,6 +11,7 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Source;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -25,7 +26,7 @@ import java.util.stream.Stream;
  * folder. Such a piece stands, with a warning, and does not count as its client's newest good one. Whoever means it
  * orders a full backup by hand, which is then the measure. Pure.
  *
- * @param source its path on the client
+ * @param source its path on the client, or a named source
  * @param how in which way
  * @param before how many files or bytes the newest backup that had it whole had of it; 0 when that says nothing
  * @param now how many there are
@@ -68,9 +69,12 @@ record Shrinkage(String source, How how, long before, long now) {
     /** A source of fewer bytes may lose most of them in a day's work: somebody deletes one large file. */
     private static final long LARGE = 1L << 30;
 
+    /** Smaller dumps are mostly their frame, and their size says little. */
+    private static final long SMALLEST_DUMP = 100_000;
+
     /** Which sources of a complete backup are not there, or lost most of what they had, and which disks are missing. */
     static List<Shrinkage> of(ClusterState state, JobRecord job, Outcome outcome) {
-        List<String> sources = JobPlanner.parts(input(job));
+        List<String> sources = counted(job, outcome.getSourceFilesCount());
         boolean byHand = isMeasure(job);
         List<Shrinkage> found = new ArrayList<>();
         if (sources.isEmpty()) {
@@ -97,6 +101,13 @@ record Shrinkage(String source, How how, long before, long now) {
         return found;
     }
 
+    /** The sources of which an agent has told so many numbers: several ones, or one of streams. */
+    private static List<String> counted(JobRecord job, long numbers) {
+        return numbers == 1 && Source.of(input(job)).isPresent()
+                ? sources(job)
+                : JobPlanner.parts(input(job));
+    }
+
     /** Whether somebody has ordered it to say that everything is as it should be. A data owner is not asked that. */
     private static boolean isMeasure(JobRecord job) {
         return job.level().equals("full")
@@ -105,7 +116,7 @@ record Shrinkage(String source, How how, long before, long now) {
     }
 
     private static Optional<Shrinkage> ofOne(ClusterState state, JobRecord job, Outcome outcome) {
-        String source = input(job).location();
+        String source = Source.place(input(job));
         return before(state, job.client())
                 .filter(j -> files(j, source).isPresent())
                 .findFirst()
@@ -126,7 +137,7 @@ record Shrinkage(String source, How how, long before, long now) {
                 });
     }
 
-    /** @param told by the agent: files, or why there are none */
+    /** @param told by the agent: files, of a named source bytes, or why there are none */
     private static Optional<Shrinkage> ofMany(
             ClusterState state, JobRecord job, String source, long told, boolean byHand) {
         long had =
@@ -136,6 +147,11 @@ record Shrinkage(String source, How how, long before, long now) {
                         .orElse(0L);
         if (told < 0 && told != EMPTY) {
             return Optional.of(new Shrinkage(source, How.GONE, had, 0));
+        }
+        if (Source.isNamed(source)) {
+            return !byHand && had >= SMALLEST_DUMP && hasShrunk(state, job, had, told)
+                    ? Optional.of(new Shrinkage(source, How.BYTES, had, told))
+                    : Optional.empty();
         }
         return !byHand && (told == EMPTY && had > 0 || hasShrunk(state, job, had, told))
                 ? Optional.of(new Shrinkage(source, How.FILES, had, Math.max(0, told)))
@@ -180,7 +196,7 @@ record Shrinkage(String source, How how, long before, long now) {
 
     static List<String> sources(JobRecord job) {
         List<String> parts = JobPlanner.parts(input(job));
-        return parts.isEmpty() ? List.of(input(job).location()) : parts;
+        return parts.isEmpty() ? List.of(Source.place(input(job))) : parts;
     }
 
     private static Identifier input(JobRecord job) {
@@ -195,17 +211,34 @@ record Shrinkage(String source, How how, long before, long now) {
                 .anyMatch(lost -> ClientResource.isIn(lost, source))) {
             return Optional.empty();
         }
-        List<String> sources = JobPlanner.parts(input(job));
+        List<String> files = optional.getOrDefault(SOURCE_FILES, "").lines().toList();
+        List<String> sources = counted(job, files.size());
         if (sources.isEmpty()) {
-            return input(job).location().equals(source)
+            return Source.place(input(job)).equals(source)
                     ? Optional.of(job.totals().files())
                     : Optional.empty();
         }
-        List<String> files = optional.getOrDefault(SOURCE_FILES, "").lines().toList();
         int at = sources.indexOf(source);
         return at < 0 || at >= files.size()
                 ? Optional.empty()
                 : Optional.of(Math.max(0, Long.parseLong(files.get(at))));
+    }
+
+    /** Whether a piece has nothing at all of one of its several sources. */
+    static boolean hasFailed(CatalogRecord row, String source) {
+        int at =
+                row.optional()
+                        .getOrDefault(JobPlanner.SOURCES, "")
+                        .lines()
+                        .toList()
+                        .indexOf(source);
+        return at >= 0
+                && row.optional()
+                        .getOrDefault(SOURCE_FILES, "")
+                        .lines()
+                        .skip(at)
+                        .limit(1)
+                        .anyMatch("-1"::equals);
     }
 
     /** What a catalog row says of it all. */
@@ -253,7 +286,7 @@ record Shrinkage(String source, How how, long before, long now) {
      * @param wanted paths below the piece's root; none for all of it
      */
     static List<String> lacking(CatalogRecord row, List<String> wanted) {
-        String root = row.dataPiece().endsWith("/") ? row.dataPiece() : row.dataPiece() + "/";
+        String root = row.root().endsWith("/") ? row.root() : row.root() + "/";
         return wanted.isEmpty()
                 ? row.optional().getOrDefault(JobRecord.LACKS, "").lines().toList()
                 : wanted.stream()
@@ -267,7 +300,9 @@ record Shrinkage(String source, How how, long before, long now) {
         return row.optional()
                 .getOrDefault(JobRecord.LACKS, "")
                 .lines()
-                .filter(lost -> ClientResource.isIn(path, lost) || ClientResource.isIn(lost, path))
+                .filter(lost ->
+                        ClientResource.isIn(path, Source.path(lost))
+                                || ClientResource.isIn(Source.path(lost), path))
                 .toList();
     }
 
@@ -299,7 +334,7 @@ record Shrinkage(String source, How how, long before, long now) {
     private static Optional<JobRecord> whole(ClusterState state, UUID client, String source) {
         return before(state, client)
                 .filter(j -> !j.isExpired() && isIn(source, sources(j)))
-                .filter(j -> lacking(j.row().orElseThrow(), source).isEmpty())
+                .filter(j -> lacking(j.row().orElseThrow(), Source.path(source)).isEmpty())
                 .findFirst();
     }
 
@@ -317,7 +352,7 @@ record Shrinkage(String source, How how, long before, long now) {
      * @param client as the record has it
      */
     String message(JobRecord job, ClientResource client) {
-        String location = input(job).location();
+        String location = Source.place(input(job));
         String again =
                 "holdfast backup "
                         + client.name()
@@ -327,6 +362,12 @@ record Shrinkage(String source, How how, long before, long now) {
                         + " --full";
         return switch (how) {
             case GONE -> {
+                if (Source.isNamed(source)) {
+                    yield "Source "
+                            + source
+                            + " has failed, and is not in this backup; the job's log says why. The"
+                            + " backups before stay";
+                }
                 String others =
                         client.sources().stream()
                                 .filter(s -> !s.equals(source))
@@ -364,12 +405,13 @@ record Shrinkage(String source, How how, long before, long now) {
                 + (source.equals(location) ? "" : " in " + source)
                 + " where the last good backup had "
                 + were
-                + ": is a disk not mounted? The backups before stay. If that is right, say so with: "
+                + (Source.isNamed(source) ? ": has it lost data?" : ": is a disk not mounted?")
+                + " The backups before stay. If that is right, say so with: "
                 + again;
     }
 
     /** As a shell takes it for one word. */
-    private static String quoted(String word) {
-        return word.matches("[A-Za-z0-9/._-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+    static String quoted(String word) {
+        return word.matches("[A-Za-z0-9/.:_-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }
 }

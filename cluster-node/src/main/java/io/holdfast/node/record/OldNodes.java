@@ -4,6 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.replication.state.Command;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.Source;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -70,7 +71,13 @@ public final class OldNodes {
                     VERDICT ->
                     Optional.of(SECOND);
             case CLIENT ->
-                    Optional.of(SECOND).filter(_ -> "true".equals(resource.info().get("snapshot")));
+                    Optional.of(SECOND)
+                            .filter(_ ->
+                                    "true".equals(resource.info().get("snapshot"))
+                                            || resource.info()
+                                                    .getOrDefault("sourcePath", "")
+                                                    .lines()
+                                                    .anyMatch(Source::isNamed));
             case CATALOG,
                     DEVICE,
                     DOMAIN_KEY,

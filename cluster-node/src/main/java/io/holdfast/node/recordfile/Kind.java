@@ -125,7 +125,7 @@ public enum Kind {
             Field.required(
                     "source",
                     "PATH...",
-                    "What is backed up; absolute, on the client. May be repeated."),
+                    "What is backed up: an absolute path on the client, or METHOD://NAME as postgres://orders. May be repeated."),
             Field.required("owner", "OWNER", "The data owner."),
             Field.naming("group", Resource.Type.GROUP, "Gives schedule, policy and device."),
             Field.naming("catalog", Resource.Type.CATALOG, "Default: the cluster's.").optional(),

@@ -16,6 +16,7 @@ import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Source;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -183,7 +184,7 @@ final class Found {
         return piece.optional()
                 .getOrDefault(JobPlanner.SOURCES, piece.dataPiece())
                 .lines()
-                .anyMatch(source -> ClientResource.isIn(path, source));
+                .anyMatch(source -> ClientResource.isIn(path, Source.path(source)));
     }
 
     private synchronized void keep(Ranked ranked) {

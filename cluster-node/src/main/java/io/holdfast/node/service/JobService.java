@@ -10,6 +10,7 @@ import io.holdfast.node.jobs.JobJournal;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.jobs.Protector;
+import io.holdfast.node.jobs.TypedOutput;
 import io.holdfast.node.record.Acknowledgements;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.RecordView;
@@ -20,10 +21,13 @@ import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -115,6 +119,9 @@ final class JobService {
         }
         UUID id = id(request.operation());
         UUID piece = JobPlanner.pieceFor(id);
+        if (request.source() != null && Source.isNamed(request.source())) {
+            ClientResource.requireNamed(request.source(), true);
+        }
         Job job =
                 request.source() == null
                         ? JobPlanner.backup(lookup, client, id, piece)
@@ -123,6 +130,9 @@ final class JobService {
             job = JobPlanner.fromSnapshot(job);
         }
         JobPlanner.requirePossible(lookup, client, job);
+        if (request.output() != null) {
+            TypedOutput.require(lookup, client, job, Identifier.parse(request.output()));
+        }
         Command.JobOpened opened = new Command.JobOpened(job, "backup", client.id(), level);
         try {
             requireGreenIsPossible(lookup, client);
@@ -186,11 +196,11 @@ final class JobService {
         Client target = lookup.client(request.targetClient());
         requireNotSuspended(lookup, target);
         CatalogRow row = pieces.row(lookup, request.piece());
-        if (!request.targetPath().startsWith("/")) {
+        if (!request.targetPath().startsWith("/") && !Source.isNamed(request.targetPath())) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "Not an absolute path: '" + request.targetPath() + "'",
-                    "Name a folder on the target client, for example /restore");
+                    "Name a folder on the target client, for example /restore, or a database, as postgres://copy");
         }
         if (request.include().stream().anyMatch(String::isBlank)) {
             throw new ApiException(

@@ -17,6 +17,7 @@ import io.holdfast.node.jobs.Checkpoints;
 import io.holdfast.node.jobs.JobJournal;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.jobs.NamedSources;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergentJob;
@@ -344,8 +345,7 @@ public final class Views {
     }
 
     private static String source(RecordView.Client client) {
-        return new Identifier(
-                        client.view().address(), "READ", List.of(), client.view().sourcePath())
+        return NamedSources.input(client.view().address(), client.view().sourcePath(), List.of())
                 .toString();
     }
 

@@ -551,11 +551,17 @@ class CommandTest {
         r = asked("job", "run", "10.0.0.1:3456?READ:snap?/db", store + "?WRITE?/m");
         assertThat(LOCAL.asked).as(r.err()).anyMatch(a -> a.contains(" /db snapshot"));
         r = asked("job", "run", "10.0.0.1:3456?READ:snap,10.0.0.9,Disk1?/db", store + "?WRITE?/m");
-        assertThat(r.err()).contains("would not follow the parameter '10.0.0.9'");
+        assertThat(LOCAL.asked).as(r.err()).anyMatch(a -> a.contains(" snap:///db?10.0.0.9,Disk1"));
+        r = asked("job", "run", "10.0.0.1:3456?READ:speed:9?/db", store + "?WRITE?/m");
+        assertThat(r.err()).contains("would not follow the parameter 'speed:'");
+        r = asked("job", "run", store + "?READ:piece:" + id, "10.0.0.1:3456?WRITE:speed:9?/t");
+        assertThat(r.err()).contains("would not follow the parameter 'speed:'");
         r = asked("job", "run", store + "?READ:piece:" + id + "?/m", "10.0.0.1:3456?WRITE?/t");
         assertThat(r.code()).as(r.err()).isZero();
-        assertThat(asked("job", "run", "10.0.0.1:3456?READ?/h", "1.2.3.4:5?WRITE?/m").err())
-                .contains("go to " + store);
+        assertThat(
+                        asked("job", "run", "1.2.3.4:5?READ:piece:" + id, "10.0.0.1:3456?WRITE?/t")
+                                .err())
+                .contains("is not kept at 1.2.3.4:5");
         assertThat(asked("job", "run", "10.0.0.9:3456?READ?/h", store + "?WRITE?/m").err())
                 .contains("No client has its agent at 10.0.0.9:3456");
         assertThat(asked("job", "run", store + "?WRITE?/m", store + "?WRITE?/m").code())

@@ -60,6 +60,7 @@ public final class BackupJob {
      * @param mounted folders on which a disk was mounted at the last backup, as {@link Result#mounted} told them
      * @param cacheFolder where file caches are kept; it must exist
      * @param workers threads that read; each holds about 20 MB
+     * @param beside what else the piece holds
      */
     @SuppressWarnings("ArrayRecordComponent") // paths are bytes
     public record Spec(
@@ -73,7 +74,8 @@ public final class BackupJob {
             FileScanner.Rules rules,
             List<String> mounted,
             Path cacheFolder,
-            int workers) {
+            int workers,
+            PieceWriter.Beside beside) {
         /** Copies the lists. */
         public Spec {
             sources = List.copyOf(sources);
@@ -195,7 +197,8 @@ public final class BackupJob {
                         keys.domain(), keys.epoch(), spec.chunking(), PathBytes.of(source));
         Path cacheFile = spec.cacheFolder().resolve(cacheName(cacheKey));
         Path partFile = cacheFile.resolveSibling(cacheFile.getFileName() + ".part");
-        PieceWriter.Spec piece = new PieceWriter.Spec(spec.job(), spec.record(), spec.chunking());
+        PieceWriter.Spec piece =
+                new PieceWriter.Spec(spec.job(), spec.record(), spec.chunking(), spec.beside());
         Set<ChunkId> lacking = new HashSet<>();
         for (int pass = 1; pass <= MAX_PASSES; pass++) {
             try (KnownFiles known =

@@ -115,7 +115,8 @@ public final class FilesMethod implements Method {
                 rules,
                 what.getMountedList(),
                 cacheFolder,
-                workers);
+                workers,
+                backup.piece().beside());
     }
 
     /** As paths below the input's location. */

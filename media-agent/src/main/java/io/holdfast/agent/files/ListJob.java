@@ -79,7 +79,7 @@ public final class ListJob {
             }
             if (at.type() != ManifestEntry.Type.DIRECTORY) {
                 if (name == TreePath.TOP) {
-                    String source = piece.header().record().dataPiece();
+                    String source = piece.header().record().root();
                     name = name.child(TargetFolders.last(TargetFolders.utf8(source)));
                 }
                 entries.accept(entry(name, at));

@@ -209,7 +209,7 @@ public final class RestoreJob {
 
     /** The name that a piece of a single file gets below the target: its own. */
     static byte[] nameOfSingle(PieceReader piece) {
-        byte[] name = TargetFolders.last(TargetFolders.utf8(piece.header().record().dataPiece()));
+        byte[] name = TargetFolders.last(TargetFolders.utf8(piece.header().record().root()));
         return PathBytes.isSafeName(name) ? name : TargetFolders.utf8("restored");
     }
 

@@ -74,7 +74,7 @@ public final class RestoredCheck {
             if (top.type() == ManifestEntry.Type.DIRECTORY) {
                 tree.folder(top, HERE, 0);
             } else {
-                String source = piece.header().record().dataPiece();
+                String source = piece.header().record().root();
                 tree.compare(top, HERE, TargetFolders.last(TargetFolders.utf8(source)));
             }
             return chunks;

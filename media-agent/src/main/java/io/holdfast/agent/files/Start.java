@@ -52,7 +52,7 @@ record Start(ManifestEntry top, Include include) {
     }
 
     private static JobFailed notThere(CatalogRecord piece, String path) {
-        String source = piece.dataPiece();
+        String source = piece.root();
         String named = piece.clientName() + ":" + source + (source.endsWith("/") ? "" : "/") + path;
         return new JobFailed(
                 path

@@ -659,7 +659,9 @@ final class TreeReader implements PieceWriter.Source {
             folder.slices.sort(
                     Comparator.comparing(ManifestWriter.Slice::firstName, Arrays::compareUnsigned));
             Reference node =
-                    folder.slices.isEmpty() ? lane.folder(entries) : lane.joined(folder.slices);
+                    !folder.slices.isEmpty()
+                            ? lane.joined(folder.slices)
+                            : folder.parent == null ? lane.top(entries) : lane.folder(entries);
             parts.finished(folder, node, entries);
             next.finished(folder, folder.knownSoFar());
             SourceFolder above = folder.parent;

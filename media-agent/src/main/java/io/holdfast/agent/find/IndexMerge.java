@@ -113,7 +113,7 @@ final class IndexMerge {
     private void begin(PieceReader piece, int slot) throws IOException {
         BitSet slots = new BitSet();
         slots.set(slot);
-        byte[] source = piece.header().record().dataPiece().replaceAll("/+$", "").getBytes(UTF_8);
+        byte[] source = piece.header().record().root().replaceAll("/+$", "").getBytes(UTF_8);
         ManifestEntry root = piece.root();
         hold(new Cursor(source, root, piece, slots, null, root.memory()));
     }

@@ -11,17 +11,28 @@ import java.util.stream.Stream;
  * @param keys those that have a value, like {@code source} in {@code source:/home}
  */
 public record Parameters(List<String> words, List<String> keys) {
+    /** Of a method that takes any, and checks them itself. */
+    public static final Parameters ANY = new Parameters(List.of("*"), List.of("*"));
+
     /** Copies the lists. */
     public Parameters {
         words = List.copyOf(words);
         keys = List.copyOf(keys);
     }
 
+    /** These, and some more. */
+    public Parameters and(List<String> moreWords, List<String> moreKeys) {
+        return new Parameters(
+                Stream.concat(words.stream(), moreWords.stream()).toList(),
+                Stream.concat(keys.stream(), moreKeys.stream()).toList());
+    }
+
     boolean takes(Identifier.Param param) {
-        return switch (param) {
-            case Identifier.Param.Positional(String word) -> words.contains(word);
-            case Identifier.Param.KeyValue(String key, _) -> keys.contains(key);
-        };
+        return equals(ANY)
+                || switch (param) {
+                    case Identifier.Param.Positional(String word) -> words.contains(word);
+                    case Identifier.Param.KeyValue(String key, _) -> keys.contains(key);
+                };
     }
 
     /** All parameters, as people write them. */

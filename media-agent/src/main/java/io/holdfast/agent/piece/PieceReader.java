@@ -174,6 +174,19 @@ public final class PieceReader implements AutoCloseable {
         return opener.data(id, one(storage, id.id()));
     }
 
+    /** The same of some chunks, fetched with one question. */
+    public synchronized List<byte[]> chunks(List<Reference> ids) throws IOException {
+        List<byte[]> plain = new ArrayList<>();
+        storage.read(
+                ids.stream().map(Reference::id).toList(),
+                (_, frame) -> plain.add(opener.data(ids.get(plain.size()), frame)));
+        if (plain.size() != ids.size()) {
+            throw new StoreException.Missing(
+                    "the storage answered no chunk " + ids.get(plain.size()).id());
+        }
+        return plain;
+    }
+
     private synchronized Opener.Opened node(Reference id) throws IOException {
         checkCancelled.run();
         Opener.Opened fetched = ahead.take(id);

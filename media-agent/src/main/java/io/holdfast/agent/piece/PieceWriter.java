@@ -14,6 +14,7 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -38,14 +39,31 @@ public final class PieceWriter {
     private final JobMonitor monitor;
     private final ChunkSink.Shared shared;
     private final PartPieces parts;
+    private volatile List<Contents> beside = List.of();
+    private volatile boolean hasTop;
     private final List<Lane> lanes = new CopyOnWriteArrayList<>();
 
     /**
      * The piece to make.
      *
      * @param record the catalog's fields; the writer completes the size and {@code optional}
+     * @param beside what the piece holds beside what its source reads
      */
-    public record Spec(UUID job, CatalogRecord record, Chunking chunking) {}
+    public record Spec(UUID job, CatalogRecord record, Chunking chunking, Beside beside) {
+        /** A piece of one source. */
+        public Spec(UUID job, CatalogRecord record, Chunking chunking) {
+            this(job, record, chunking, Beside.NOTHING);
+        }
+    }
+
+    /** Further sources of a piece, read first. They stand in its top folder, which its source writes by {@link Lane#top}. */
+    public interface Beside {
+        /** There are none. */
+        Beside NOTHING = (_, _) -> List.of();
+
+        /** Gives all data to the writer; each answer has the name that it is to have in the top folder. */
+        List<Contents> readInto(PieceWriter writer, JobStorage storage) throws IOException;
+    }
 
     /** A method's half of a backup: the reading. */
     public interface Source {
@@ -105,7 +123,8 @@ public final class PieceWriter {
         monitor.session(storage);
         monitor.phase("send");
         try {
-            Contents contents = source.readInto(this);
+            beside = spec.beside().readInto(this, storage);
+            Contents contents = withBeside(source.readInto(this));
             // No folder has this entry, and the job may yet be stopped.
             parts.begun(() -> List.of(contents.top()));
             lanes.forEach(Lane::flush);
@@ -125,6 +144,23 @@ public final class PieceWriter {
         } finally {
             lanes.forEach(lane -> lane.sink.close());
         }
+    }
+
+    private Contents withBeside(Contents own) throws JobFailed {
+        if (!beside.isEmpty() && !hasTop) {
+            throw new JobFailed(
+                    "The top folder of this backup has too many names to take the client's named"
+                            + " sources, too; nothing was backed up");
+        }
+        return new Contents(
+                own.top(),
+                own.bytes() + beside.stream().mapToLong(Contents::bytes).sum(),
+                own.files() + beside.stream().mapToLong(Contents::files).sum());
+    }
+
+    /** What the job reports to. */
+    public JobMonitor monitor() {
+        return monitor;
     }
 
     private Result commit(Reference root, Contents contents) throws IOException {
@@ -211,6 +247,24 @@ public final class PieceWriter {
         /** Writes the node of a folder, whose entries are sorted by name as unsigned bytes. */
         public Reference folder(List<ManifestEntry> entries) throws IOException {
             return manifest.directory(entries);
+        }
+
+        /** As {@link #folder} for the piece's top folder, which also gets what is {@link Beside} the source. */
+        public Reference top(List<ManifestEntry> entries) throws IOException {
+            hasTop = true;
+            if (beside.isEmpty()) {
+                return folder(entries);
+            }
+            SortedMap<byte[], ManifestEntry> all = new TreeMap<>(Arrays::compareUnsigned);
+            entries.forEach(entry -> all.put(entry.name(), entry));
+            for (Contents other : beside) {
+                if (all.put(other.top().name(), other.top()) != null) {
+                    monitor.leaveOut(
+                            other.top().name(),
+                            "left out: a backup keeps its dumps under this name. Move it away");
+                }
+            }
+            return folder(List.copyOf(all.values()));
         }
 
         /** Writes the node of a folder that was written slice by slice, each by {@link #folder}. */

@@ -3,6 +3,7 @@ package io.holdfast.agent.files;
 import io.holdfast.agent.TestKeys;
 import io.holdfast.agent.piece.FakeStorage;
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.standard.CatalogRecord;
@@ -84,7 +85,8 @@ final class Jobs {
                                 rules,
                                 mounted,
                                 cache,
-                                3),
+                                3,
+                                PieceWriter.Beside.NOTHING),
                         keys,
                         storage.begin(client),
                         with,

@@ -1,5 +1,6 @@
 package io.holdfast.node.api;
 
+import io.holdfast.standard.Source;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -53,6 +54,11 @@ public record PieceView(
     public PieceView {
         keptAt = List.copyOf(keptAt);
         optional = java.util.Collections.unmodifiableSortedMap(new TreeMap<>(optional));
+    }
+
+    /** The path that the top of its tree has: {@code /postgres:/orders} of {@code postgres://orders}. */
+    public String root() {
+        return Source.path(dataPiece);
     }
 
     /** What was backed up: several paths, where {@link #dataPiece} is only the folder that they are in. */

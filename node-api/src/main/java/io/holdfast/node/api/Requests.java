@@ -36,17 +36,29 @@ public final class Requests {
      * A backup to be started.
      *
      * @param client name or id of a client resource
-     * @param source path to back up; absent: the client's
+     * @param source path to back up, or a named source as {@code postgres://orders}; absent: the client's
      * @param level {@code full} or {@code incremental}
      * @param operation becomes the job's id when it is a UUIDv7 that is not taken; absent: a new one
      * @param snapshot whether it reads a snapshot also where its client's backups do not
+     * @param output an identifier: the backup is refused unless it writes there; absent: wherever its client's backups go
      */
     public record Backup(
             String client,
             @Nullable String source,
             String level,
             @Nullable UUID operation,
-            boolean snapshot) {
+            boolean snapshot,
+            @Nullable String output) {
+        /** One that goes where its client's backups go. */
+        public Backup(
+                String client,
+                @Nullable String source,
+                String level,
+                @Nullable UUID operation,
+                boolean snapshot) {
+            this(client, source, level, operation, snapshot, null);
+        }
+
         /** One that reads as its client's backups do. */
         public Backup(
                 String client, @Nullable String source, String level, @Nullable UUID operation) {
@@ -59,7 +71,8 @@ public final class Requests {
      *
      * @param piece what
      * @param targetClient name or id of the client whose agent writes it
-     * @param targetPath folder there; the piece's paths are created below it
+     * @param targetPath folder there; the piece's paths are created below it. Or what a method is to make of a named
+     *     source, as {@code postgres://copy}: of several, {@code from} names its folder, as {@code postgres:/orders}
      * @param from path below the piece's root: names in the target count from there; absent: the root
      * @param include paths below the piece's root; empty: everything
      * @param overwrite what becomes of files that exist: {@code refuse} (a whole piece needs an empty target,

@@ -106,10 +106,10 @@ public record BrowseStep(
             return false;
         }
         String listed = entries.getFirst().path();
-        return path.equals(piece.dataPiece())
+        return path.equals(piece.root())
                 ? listed.equals(Selection.name(path))
                         && versions().stream().noneMatch(FoundView.Version::folder)
-                : listed.equals(Selection.below(piece.dataPiece(), path));
+                : listed.equals(Selection.below(piece.root(), path));
     }
 
     /** Whether no agent has opened the backup. */
@@ -148,7 +148,7 @@ public record BrowseStep(
     public List<String> above() {
         List<String> folders = new ArrayList<>();
         for (String at = path;
-                !Selection.below(piece.dataPiece(), at).isEmpty() && folders.size() < 20; ) {
+                !Selection.below(piece.root(), at).isEmpty() && folders.size() < 20; ) {
             at = Selection.parent(at);
             folders.addFirst(at);
         }

@@ -84,7 +84,7 @@ record Browsing(Visit visit, OwnClients clients, HeldGrants grants) {
     }
 
     BrowseStep browse(PieceView piece) throws IOException {
-        String path = visit.field("path").startsWith("/") ? visit.field("path") : piece.dataPiece();
+        String path = visit.field("path").startsWith("/") ? visit.field("path") : piece.root();
         String via = visit.field("via").strip();
         List<EntryView> entries = List.of();
         ApiException error = null;
@@ -113,16 +113,16 @@ record Browsing(Visit visit, OwnClients clients, HeldGrants grants) {
     }
 
     private List<EntryView> list(PieceView piece, String path, String via) throws IOException {
-        if (!ClientResource.isIn(path, piece.dataPiece())) {
+        if (!ClientResource.isIn(path, piece.root())) {
             throw new ApiException(
                     ApiException.Kind.NOT_FOUND,
-                    "This backup is of " + piece.dataPiece() + " alone.",
+                    "This backup is of " + piece.root() + " alone.",
                     "Choose another backup.");
         }
         Requests.Listing listing =
                 new Requests.Listing(
                         piece.piece(),
-                        Selection.below(piece.dataPiece(), path),
+                        Selection.below(piece.root(), path),
                         false,
                         via.isEmpty() ? null : via,
                         via.isEmpty() ? null : grants.get(visit, piece, via));

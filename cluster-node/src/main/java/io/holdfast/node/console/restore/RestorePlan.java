@@ -6,6 +6,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.console.Links;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.Source;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -24,7 +25,7 @@ public record RestorePlan(Selection selection, String client, String target, Ove
         return new RestorePlan(
                 Selection.of(piece, output),
                 job.clientName(),
-                output.location(),
+                Source.place(output),
                 Overwrite.of(output));
     }
 
@@ -33,7 +34,7 @@ public record RestorePlan(Selection selection, String client, String target, Ove
     }
 
     private String from() {
-        return Selection.below(selection.piece().dataPiece(), selection.folder());
+        return Selection.below(selection.piece().root(), selection.folder());
     }
 
     /** What the cluster is asked for it. */

@@ -27,12 +27,11 @@ public record Selection(PieceView piece, String folder, List<String> names) {
     /** @throws ApiException USAGE when the folder is outside of the backup */
     public Selection {
         names = List.copyOf(names);
-        boolean isRoot =
-                names.size() == 1 && join(folder, names.getFirst()).equals(piece.dataPiece());
-        if (names.contains("") || !isRoot && !ClientResource.isIn(folder, piece.dataPiece())) {
+        boolean isRoot = names.size() == 1 && join(folder, names.getFirst()).equals(piece.root());
+        if (names.contains("") || !isRoot && !ClientResource.isIn(folder, piece.root())) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
-                    folder + " is not in this backup, which is of " + piece.dataPiece() + ".",
+                    folder + " is not in this backup, which is of " + piece.root() + ".",
                     "Choose another backup or path.");
         }
     }
@@ -40,9 +39,7 @@ public record Selection(PieceView piece, String folder, List<String> names) {
     /** What the restore with this output restores. */
     static Selection of(PieceView piece, Identifier output) {
         String folder =
-                output.param("from")
-                        .map(from -> join(piece.dataPiece(), from))
-                        .orElse(piece.dataPiece());
+                output.param("from").map(from -> join(piece.root(), from)).orElse(piece.root());
         return new Selection(
                 piece,
                 folder,
@@ -50,7 +47,7 @@ public record Selection(PieceView piece, String folder, List<String> names) {
                         .filter(param ->
                                 param instanceof Identifier.Param.KeyValue pair
                                         && pair.key().equals("include"))
-                        .map(param -> below(folder, join(piece.dataPiece(), param.value())))
+                        .map(param -> below(folder, join(piece.root(), param.value())))
                         .toList());
     }
 
@@ -96,7 +93,7 @@ public record Selection(PieceView piece, String folder, List<String> names) {
 
     /** The same from a folder that can be a target: a target is plain text, so it must have no spelled bytes. */
     Selection inPlace() {
-        if (PathText.readings(below(piece.dataPiece(), folder)).size() == 1) {
+        if (PathText.readings(below(piece.root(), folder)).size() == 1) {
             return this;
         }
         String own = name(folder);
@@ -121,7 +118,7 @@ public record Selection(PieceView piece, String folder, List<String> names) {
 
     /** The page that asks where to. Only its agent knows whether the root of a backup is a file, so that leads a step further back. */
     public String whereLink() {
-        return path().equals(piece.dataPiece()) && "1".equals(piece.optional().get("files"))
+        return path().equals(piece.root()) && "1".equals(piece.optional().get("files"))
                 ? browseLink()
                 : Links.to("/restore/where", "piece", piece.piece(), "folder", folder)
                         + names.stream()

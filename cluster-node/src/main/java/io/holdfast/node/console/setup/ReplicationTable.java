@@ -7,6 +7,7 @@ import io.holdfast.modeswitch.Resolver;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.Clients;
+import io.holdfast.node.jobs.NamedSources;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DeviceResource;
@@ -175,7 +176,7 @@ public record ReplicationTable(
                 uses.add(
                         new Use(
                                 "client " + c.name(),
-                                read(c.address(), c.sourcePath()),
+                                NamedSources.input(c.address(), c.sourcePath(), List.of()),
                                 List.of(c.name()))));
         return uses;
     }

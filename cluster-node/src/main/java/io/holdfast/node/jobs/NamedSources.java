@@ -1,0 +1,184 @@
+package io.holdfast.node.jobs;
+
+import com.google.protobuf.ByteString;
+import io.holdfast.agent.proto.v1.NamedSource;
+import io.holdfast.agent.wire.Wire;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Identifier.Param;
+import io.holdfast.standard.Source;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The part of planning that concerns named {@link Source}s, such as databases. It knows no method but files. Pure. */
+public final class NamedSources {
+    /** Each reads what the other has dumped. */
+    private static final Set<String> MYSQL = Set.of("mariadb", "mysql");
+
+    private NamedSources() {}
+
+    /**
+     * The input that reads a source.
+     *
+     * @param ofFiles how a path is read; a named source says that itself
+     */
+    public static Identifier input(Endpoint agent, String source, List<Param> ofFiles) {
+        return Source.isNamed(source)
+                ? Source.parse(source).identifier(agent, "READ")
+                : new Identifier(agent, "READ", ofFiles, source);
+    }
+
+    /** The output that restores into a folder, or into what a named source names. */
+    static Identifier output(CatalogRecord row, Endpoint agent, String target, List<Param> how) {
+        if (Source.isNamed(target)) {
+            ClientResource.requireNamed(target, true);
+            Source named = Source.parse(target);
+            List<Param> all = Stream.concat(named.params().stream(), how.stream()).toList();
+            return new Source(named.method(), named.what(), all).identifier(agent, "WRITE");
+        }
+        Optional<String> own = namedIn(row).filter(_ -> Source.isInFolder(target)).findFirst();
+        if (own.isPresent()) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    target + " is no folder of the client: it holds a dump within the backup",
+                    "Restore the files to a new folder. Or let the backup team bring back what was"
+                            + " dumped: "
+                            + command(row, own.get()));
+        }
+        return new Identifier(agent, "WRITE", how, target);
+    }
+
+    private static Stream<String> namedIn(CatalogRecord row) {
+        return row.optional()
+                .getOrDefault(JobPlanner.SOURCES, row.dataPiece())
+                .lines()
+                .filter(Source::isNamed);
+    }
+
+    private static String command(CatalogRecord row, String source) {
+        return "holdfast restore " + Shrinkage.quoted(row.piece() + ":" + source);
+    }
+
+    /** Refuses to give a method what it has not dumped. */
+    static void requireRestorable(
+            CatalogRecord row, @Nullable String from, List<String> include, Source target) {
+        String path = from == null || from.isEmpty() ? row.root() : "/" + from;
+        Optional<String> source = namedIn(row).filter(s -> Source.path(s).equals(path)).findFirst();
+        String method = source.map(Source::parse).map(Source::method).orElse(Source.FILES);
+        if (!method.equals(target.method())
+                && !(MYSQL.contains(method) && MYSQL.contains(target.method()))) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "%s of piece %s cannot be restored to %s: it is no backup of that method"
+                            .formatted(source.orElse(path), row.piece(), target),
+                    namedIn(row)
+                            .findFirst()
+                            .map(one -> "Name one of its sources, as in: " + command(row, one))
+                            .orElse("Name a folder as the target"));
+        }
+        if (!include.isEmpty()) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    source.orElse(path) + " is restored as a whole",
+                    "Leave out the paths to include, or name a folder as the target");
+        }
+    }
+
+    /** The catalog's type of a piece: its method, {@code mixed} of several, and its level. Every dump is a full one. */
+    static String type(Identifier input, String level) {
+        List<Source> named = Source.allOf(input);
+        if (named.stream().allMatch(Source::isTree)) {
+            return Source.FILES + "/" + level;
+        }
+        List<String> methods = named.stream().map(Source::method).distinct().toList();
+        if (Source.several(input).size() > named.size()) {
+            return "mixed/" + level;
+        }
+        return (methods.size() == 1 ? methods.getFirst() : "mixed") + "/full";
+    }
+
+    /** The paths to which a backup of files keeps; none where it reads all of its location. */
+    static List<String> paths(Identifier input) {
+        return Source.several(input).stream()
+                .filter(source -> !Source.isNamed(source) && !source.equals("/"))
+                .toList();
+    }
+
+    /** The named ones among several sources, each with its addresses as they are dialled now. */
+    static List<NamedSource> ordered(RecordView lookup, Identifier input) {
+        return Source.several(input).stream()
+                .filter(Source::isNamed)
+                .map(source ->
+                        NamedSource.newBuilder()
+                                .setSource(source)
+                                .setInput(
+                                        lookup.physical(input(input.endpoint(), source, List.of()))
+                                                .toString())
+                                .build())
+                .toList();
+    }
+
+    /** The newest pieces that have the named sources of a backup: a method may go on where its logs ended there. */
+    static ByteString before(ClusterState state, JobRecord backup) {
+        return Wire.bytes(
+                Source.allOf(backup.job().pairs().getFirst().input()).stream()
+                        .map(Source::toString)
+                        .flatMap(source ->
+                                JobPlanner.known(state, backup)
+                                        .filter(job ->
+                                                job.row().filter(r -> has(r, source)).isPresent())
+                                        .limit(1))
+                        .distinct()
+                        .sorted((a, b) -> Long.compare(b.openedMicros(), a.openedMicros()))
+                        .map(job -> job.pieceHeader().orElseThrow())
+                        .toList());
+    }
+
+    private static boolean has(CatalogRecord row, String source) {
+        return namedIn(row).anyMatch(source::equals) && !Shrinkage.hasFailed(row, source);
+    }
+
+    /** What a restore of files says when dumps were among them: nobody may think that a database is back. */
+    static Optional<String> asFiles(ClusterState state, JobRecord restore) {
+        Identifier output = restore.job().pairs().getFirst().output();
+        if (Source.of(output).filter(target -> !target.isTree()).isPresent()) {
+            return Optional.empty();
+        }
+        return JobPlanner.pieceOf(restore.job())
+                .flatMap(piece -> JobPlanner.makerOf(state, piece))
+                .flatMap(JobRecord::row)
+                .flatMap(row -> {
+                    List<String> dumps =
+                            namedIn(row)
+                                    .filter(source -> !Source.parse(source).isTree())
+                                    .filter(source -> has(row, source))
+                                    .filter(source -> isWanted(row, output, Source.path(source)))
+                                    .toList();
+                    return dumps.stream()
+                            .findFirst()
+                            .map(first ->
+                                    "This has only the dump's files of "
+                                            + AgentWords.line(String.join(", ", dumps))
+                                            + ". To bring back what was dumped: "
+                                            + command(row, first));
+                });
+    }
+
+    private static boolean isWanted(CatalogRecord row, Identifier output, String folder) {
+        List<String> include = JobPlanner.includes(output);
+        String root = row.root().equals("/") ? "" : row.root();
+        return (include.isEmpty() ? Stream.of(output.param("from").orElse("")) : include.stream())
+                .map(path -> root + "/" + path)
+                .anyMatch(path ->
+                        ClientResource.isIn(path, folder) || ClientResource.isIn(folder, path));
+    }
+}

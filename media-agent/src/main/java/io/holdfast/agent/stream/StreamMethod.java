@@ -1,0 +1,53 @@
+package io.holdfast.agent.stream;
+
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.method.Parameters;
+import io.holdfast.standard.Identifier;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * A method whose data is a few streams. Only such a method can be one of a client's several sources.
+ *
+ * <p>{@link #dump} and {@link #load} run while the node waits: they check the identifier, throw {@code Errors.refused} when it is
+ * wrong, and touch nothing.
+ */
+public interface StreamMethod extends Method {
+    /** Prepares to read what the input names. */
+    Dumping dump(Identifier input);
+
+    /** Prepares to write what the output names. */
+    Loading load(Identifier output);
+
+    /** The reading of one source. */
+    interface Dumping {
+        /** Adds all streams. After an exception, none of them is kept. */
+        void into(Dump dump) throws IOException;
+    }
+
+    /** The writing of one target. */
+    interface Loading {
+        /**
+         * Writes it; in a {@link Stored#dryRun} only checks. An exception fails the job.
+         *
+         * @return what was done, or would be, for people
+         */
+        String from(Stored stored) throws IOException;
+    }
+
+    /** A method's own parameters of an output, with those that a node adds to any. */
+    static Parameters restoring(List<String> words, List<String> keys) {
+        return new Parameters(words, keys)
+                .and(List.of("overwrite", "dry-run"), List.of("overwrite", "from", "without"));
+    }
+
+    @Override
+    default Transfer source(Backup backup) {
+        return StreamBackup.ofOne(backup, dump(backup.input()));
+    }
+
+    @Override
+    default Transfer target(Restore restore) {
+        return Stored.transfer(restore, load(restore.output()));
+    }
+}

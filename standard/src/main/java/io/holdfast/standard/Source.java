@@ -1,0 +1,224 @@
+package io.holdfast.standard;
+
+import io.holdfast.standard.Identifier.Param;
+import io.holdfast.standard.Identifier.Param.KeyValue;
+import io.holdfast.standard.Identifier.Param.Positional;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A <em>named source</em>: something that a client backs up by a method, and that is no path of its own file system. It is
+ * an identifier without the agent and the direction, so it also names where a restore writes.
+ *
+ * <table>
+ * <caption>One source in its three forms</caption>
+ * <tr><th>as people write it</th><th>in an identifier</th><th>as a folder of a piece</th></tr>
+ * <tr><td>{@code postgres://orders}</td><td>{@code READ:postgres?orders}</td><td>{@code /postgres:/orders}</td></tr>
+ * <tr><td>{@code sqlite:///a.db}</td><td>{@code READ:sqlite?/a.db}</td><td>{@code /sqlite:/%2Fa.db}</td></tr>
+ * <tr><td>{@code files:///xyz?device:fc0}</td><td>{@code READ:device:fc0?/xyz}</td><td>{@code /files:/%2Fxyz?device:fc0}</td></tr>
+ * <tr><td>{@code settings://TAG}</td><td>{@code READ:SETTINGS?TAG}</td><td>{@code /settings:/TAG}</td></tr>
+ * </table>
+ *
+ * @param method lower case
+ * @param what the identifier's location, unescaped
+ * @param params those of the identifier after the method's name
+ */
+public record Source(String method, String what, List<Param> params) {
+    /** The method of an identifier that names none. */
+    public static final String FILES = "files";
+
+    /** The method that reads files from a snapshot. */
+    public static final String SNAP = "snap";
+
+    /** The param of an input for each of several sources. */
+    public static final String PARAM = "source";
+
+    private static final String NAME = "[a-z][a-z0-9_.-]{0,63}";
+    private static final Pattern METHOD = Pattern.compile(NAME);
+    private static final Pattern NAMED = Pattern.compile("(" + NAME + ")://([^?]*)(?:\\?(.+))?");
+    private static final Pattern FOLDER = Pattern.compile("/(" + NAME + "):/([^/]+)");
+    private static final Pattern FOLDERS = Pattern.compile("/" + NAME + ":(/|$)");
+    private static final String SETTINGS = "SETTINGS";
+
+    /** What stands alone in an identifier of files, and is no method's name. */
+    private static final Set<String> OF_FILES =
+            Set.of("one-file-system", "overwrite", "dry-run", "numeric-owners", "unprivileged");
+
+    /** Checks the method's name, and copies the list. */
+    public Source {
+        params = List.copyOf(params);
+        if (!METHOD.matcher(method).matches()) {
+            throw new FormatException(
+                    "method", method, 0, "a name of lower-case letters, digits, '_', '.' and '-'");
+        }
+        if (isOwnFiles(method, params)) {
+            throw new FormatException(
+                    "source",
+                    method + "://" + what,
+                    0,
+                    "the path alone, for the client's own files");
+        }
+    }
+
+    private static boolean isOwnFiles(String method, List<Param> params) {
+        return (method.equals(FILES) || method.equals(SNAP))
+                && params.stream().noneMatch(Source::leadsElsewhere);
+    }
+
+    private static boolean leadsElsewhere(Param param) {
+        return switch (param) {
+            case KeyValue(String key, _) -> key.equals("device") || key.equals("IP");
+            case Positional(String word) -> Endpoint.ofAddress(word).isPresent();
+        };
+    }
+
+    /** Whether a source is meant as a named one, and not as a path. */
+    public static boolean isNamed(String text) {
+        return !text.startsWith("/") && text.contains("://");
+    }
+
+    /** Reads {@code METHOD://what} or {@code METHOD://what?param,param}. @throws FormatException when it is neither */
+    public static Source parse(String text) {
+        Matcher parts = NAMED.matcher(text);
+        if (!parts.matches() || text.length() > Identifier.MAX_CHARS) {
+            throw new FormatException(
+                    "source", text, 0, "an absolute path, or METHOD://NAME as postgres://orders");
+        }
+        Identifier.requirePrintable(text);
+        return new Source(
+                parts.group(1),
+                Identifier.decode(text, parts.start(2), parts.end(2)),
+                parts.group(3) == null
+                        ? List.of()
+                        : Identifier.params(text, parts.start(3), parts.end(3)));
+    }
+
+    /**
+     * What an identifier reads or writes; empty for the client's own files, and for several sources. Spaces in the first
+     * param part it, as in the article's {@code READ:rman params}.
+     *
+     * @throws FormatException when the first param is no method's name
+     */
+    public static Optional<Source> of(Identifier identifier) {
+        List<Param> params = new ArrayList<>(identifier.params());
+        String method = FILES;
+        if (!params.isEmpty()
+                && params.getFirst() instanceof Positional(String first)
+                && !first.isBlank()
+                && !OF_FILES.contains(first)
+                && !leadsElsewhere(params.getFirst())) {
+            List<String> words = Arrays.asList(first.strip().split(" +", -1));
+            method = first.equals(SETTINGS) ? "settings" : words.getFirst();
+            params.removeFirst();
+            params.addAll(0, words.stream().skip(1).map(Identifier::positional).toList());
+        }
+        return isOwnFiles(method, params)
+                ? Optional.empty()
+                : Optional.of(new Source(method, identifier.location(), params));
+    }
+
+    /** The named sources of a backup's input: the one that it is, or those among its several. */
+    public static List<Source> allOf(Identifier input) {
+        return of(input)
+                .map(List::of)
+                .orElseGet(() ->
+                        several(input).stream()
+                                .filter(Source::isNamed)
+                                .map(Source::parse)
+                                .toList());
+    }
+
+    /** The several sources of a backup's input, paths and named ones; none where it has one. */
+    public static List<String> several(Identifier input) {
+        return of(input).isPresent()
+                ? List.of()
+                : input.params().stream()
+                        .filter(param ->
+                                param instanceof KeyValue(String key, _) && key.equals(PARAM))
+                        .map(Param::value)
+                        .toList();
+    }
+
+    /** The methods that an agent needs for a backup's input, as the agent calls them. */
+    public static List<String> methodsOf(Identifier input) {
+        List<String> methods = new ArrayList<>();
+        List<String> several = several(input);
+        if (of(input).isEmpty()
+                && (several.isEmpty() || !several.stream().allMatch(Source::isNamed))) {
+            methods.add(input.has(SNAP) ? SNAP : FILES);
+        }
+        allOf(input).forEach(source -> methods.add(source.word()));
+        return methods.stream().distinct().toList();
+    }
+
+    /** What an identifier reads or writes, as people write it: a named source, or a path. */
+    public static String place(Identifier identifier) {
+        return of(identifier).map(Source::toString).orElse(identifier.location());
+    }
+
+    /** The method as it stands in an identifier. */
+    public String word() {
+        return method.equals("settings") ? SETTINGS : method;
+    }
+
+    /** Whether it is a tree of files on another system's disk. Such a source has a piece to itself. */
+    public boolean isTree() {
+        return method.equals(FILES) || method.equals(SNAP);
+    }
+
+    /** The identifier by which an agent reads it ({@code READ}) or writes it ({@code WRITE}). */
+    public Identifier identifier(Endpoint agent, String direction) {
+        List<Param> all = new ArrayList<>(params);
+        if (!method.equals(FILES) || !leadsElsewhere(params.getFirst())) {
+            all.addFirst(new Positional(word()));
+        }
+        return new Identifier(agent, direction, all, what);
+    }
+
+    /** Where a source stands in the tree of a piece: a path as it is, a named one in a folder of its method. */
+    public static String path(String source) {
+        if (!isNamed(source)) {
+            return source;
+        }
+        int colon = source.indexOf("://");
+        String name = source.substring(colon + 3).replace("/", "%2F");
+        return "/"
+                + source.substring(0, colon)
+                + ":/"
+                + (name.matches("\\.{0,2}") ? "%" + name : name);
+    }
+
+    /** Whether a path is where pieces keep named sources, and so is none of a client's file system. */
+    public static boolean isInFolder(String path) {
+        return FOLDERS.matcher(path).lookingAt();
+    }
+
+    /** The named source whose folder has this path; empty for any other path. */
+    public static Optional<String> at(String path) {
+        Matcher folder = FOLDER.matcher(path);
+        return folder.matches()
+                ? Optional.of(
+                        folder.group(1)
+                                + "://"
+                                + folder.group(2)
+                                        .replaceFirst("^%(\\.{0,2})$", "$1")
+                                        .replace("%2F", "/"))
+                : Optional.empty();
+    }
+
+    /** The canonical form; {@link #parse} reads it back to an equal value. */
+    @Override
+    public String toString() {
+        return method
+                + "://"
+                + Identifier.escape(what, Identifier.LOCATION_RESERVED)
+                + (params.isEmpty()
+                        ? ""
+                        : "?" + String.join(",", params.stream().map(Identifier::print).toList()));
+    }
+}
