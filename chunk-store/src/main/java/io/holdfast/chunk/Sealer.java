@@ -53,6 +53,7 @@ public final class Sealer implements AutoCloseable {
 
     private static final byte[] NONCE = new byte[Frame.NONCE_BYTES];
 
+    private final boolean compresses;
     private final UUID domain;
     private final Mac data;
     private final Mac node;
@@ -70,6 +71,16 @@ public final class Sealer implements AutoCloseable {
 
     /** With a client's secrets, which may be forgotten afterwards. */
     public Sealer(ClientKeys keys) {
+        this(keys, true);
+    }
+
+    /** One whose frames are all of codec 0: a device without zstd can open them. */
+    public static Sealer uncompressed(ClientKeys keys) {
+        return new Sealer(keys, false);
+    }
+
+    private Sealer(ClientKeys keys, boolean compresses) {
+        this.compresses = compresses;
         this.domain = keys.domain();
         this.data = keys.dataMac();
         this.node = keys.nodeMac();
@@ -169,7 +180,7 @@ public final class Sealer implements AutoCloseable {
         }
         byte codec = RAW;
         int contentBytes = length;
-        if (length > 0) {
+        if (compresses && length > 0) {
             int compressed =
                     compressor
                             .context()

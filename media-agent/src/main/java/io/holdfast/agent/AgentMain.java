@@ -2,11 +2,13 @@ package io.holdfast.agent;
 
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.join.AgentJoin;
+import io.holdfast.agent.settings.SettingsService;
 import io.holdfast.agent.tls.ChannelCache;
 import io.holdfast.agent.tls.GrpcServerHost;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.RevocationList;
 import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.agent.wire.ContextCheck;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -219,6 +221,14 @@ public final class AgentMain {
                                             config.listen().requirePort()))
                             .service(service)
                             .service(rehearsal, RehearsalService.ROLES)
+                            .service(
+                                    new SettingsService(
+                                            tls,
+                                            keys,
+                                            new ContextCheck(identity.cluster(), guard, alarms),
+                                            config.dataDir(),
+                                            InstantSource.system()),
+                                    SettingsService.ROLES)
                             .service(
                                     new CertificateService(tls, revocations),
                                     CertificateService.ROLES)

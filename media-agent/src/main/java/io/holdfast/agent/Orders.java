@@ -13,7 +13,6 @@ import io.holdfast.agent.proto.v1.Grant;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.Outcome;
-import io.holdfast.agent.proto.v1.PieceFields;
 import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.storage.StorageClient;
@@ -23,7 +22,6 @@ import io.holdfast.agent.wire.Grants;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Tickets;
 import io.holdfast.agent.wire.Wire;
-import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -89,7 +87,7 @@ final class Orders {
         PieceWriter.Spec piece =
                 new PieceWriter.Spec(
                         id,
-                        record(Wire.uuid(what.getPiece(), "piece id"), what.getFields()),
+                        Wire.record(Wire.uuid(what.getPiece(), "piece id"), what.getFields()),
                         chunking);
         Method.Backup backup =
                 new Method.Backup(input, piece, options.keys(), incremental, epoch, what);
@@ -142,22 +140,6 @@ final class Orders {
         }
         return "does not answer. What it has acknowledged is kept. Start it, or mend the way to it,"
                 + " then run the job again; only what it lacks is sent";
-    }
-
-    private static CatalogRecord record(UUID piece, PieceFields fields) {
-        return new CatalogRecord(
-                piece,
-                Wire.uuid(fields.getClient(), "client id"),
-                fields.getClientName(),
-                fields.getDataPiece(),
-                fields.getType(),
-                fields.getOwner(),
-                fields.getLocation(),
-                fields.getBackupTimeMicros(),
-                fields.getExpiryMicros(),
-                0,
-                fields.getOriginCatalog(),
-                fields.getOptionalMap());
     }
 
     private Work restore(UUID id, JobOrder order, RestoreOrder what, Epoch epoch) {

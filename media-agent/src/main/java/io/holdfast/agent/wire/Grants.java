@@ -81,6 +81,19 @@ public final class Grants {
         };
     }
 
+    /** The same, where only an operator may grant: a stolen client could else give anybody settings of its making. */
+    public static PieceKey operatorsKey(Grant grant, TlsMaterial own) {
+        return piece -> {
+            try {
+                new Signed(grant.getSignature(), grant.getChainList())
+                        .requireOperator(PURPOSE, grant.getSlots(), own);
+            } catch (GeneralSecurityException e) {
+                throw wrong(piece, String.valueOf(e.getMessage()));
+            }
+            return key(grant, own).open(piece);
+        };
+    }
+
     private static byte[] open(PieceHeader piece, Grant grant, TlsMaterial own)
             throws WrongKey, InvalidProtocolBufferException {
         List<ByteString> slots = GrantSlots.parseFrom(grant.getSlots()).getSlotList();

@@ -73,7 +73,7 @@ record Signed(ByteString signature, List<ByteString> chain) {
                                     new ByteArrayInputStream(certificate.toByteArray())));
         }
         PeerIdentity signer = judge.judge(certificates);
-        // All that operators sign here are grants.
+        // All that operators sign here are grants, for one client or for a group.
         if (signer.role().equals(PeerIdentity.OPERATOR)
                 && !CertifiedRights.of(certificates.getFirst()).maySomewhere(Permission.RESTORE)) {
             throw new CertificateException(signer + " has signed it, who may restore nothing");
@@ -85,5 +85,14 @@ record Signed(ByteString signature, List<ByteString> chain) {
             throw new CertificateException("its signature is not that of " + signer);
         }
         return signer;
+    }
+
+    /** As {@link #verify}, where only an operator may sign. */
+    void requireOperator(String purpose, ByteString bytes, TlsMaterial judge)
+            throws GeneralSecurityException {
+        PeerIdentity signer = verify(purpose, bytes, judge);
+        if (!signer.role().equals(PeerIdentity.OPERATOR)) {
+            throw new CertificateException(signer + " has signed it, who is no operator");
+        }
     }
 }

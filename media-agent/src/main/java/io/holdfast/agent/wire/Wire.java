@@ -3,8 +3,10 @@ package io.holdfast.agent.wire;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.holdfast.agent.proto.v1.EpochNamespace;
+import io.holdfast.agent.proto.v1.PieceFields;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import java.nio.ByteBuffer;
@@ -130,6 +132,23 @@ public final class Wire {
     /** Reads {@link #bytes(BitSet, int)}; missing trailing bytes are zeros. */
     public static BitSet bits(ByteString bytes) {
         return BitSet.valueOf(bytes.toByteArray());
+    }
+
+    /** What a new piece is ordered to say of itself; its size is 0. */
+    public static CatalogRecord record(UUID piece, PieceFields fields) {
+        return new CatalogRecord(
+                piece,
+                uuid(fields.getClient(), "client id"),
+                fields.getClientName(),
+                fields.getDataPiece(),
+                fields.getType(),
+                fields.getOwner(),
+                fields.getLocation(),
+                fields.getBackupTimeMicros(),
+                fields.getExpiryMicros(),
+                0,
+                fields.getOriginCatalog(),
+                fields.getOptionalMap());
     }
 
     /** A context: first field of every request. */

@@ -1,0 +1,10 @@
+/**
+ * A device's settings and its tag: {@code READ:SETTINGS} and {@code WRITE:SETTINGS}. {@link
+ * io.holdfast.agent.settings.SettingsService} serves the two calls, {@link io.holdfast.agent.settings.SettingsDevice}
+ * decides what may be written, and an {@link io.holdfast.agent.settings.Adapter} reads and writes. The contract stands in
+ * {@code SETTINGS.md}, the reasons in ADR 30.
+ */
+@NullMarked
+package io.holdfast.agent.settings;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,72 @@
+package io.holdfast.standard;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Says which devices get the settings of one reference backup in a group restore (F95). A tag is what a device says
+ * of its kind: {@code Acme Corp. climate control model: xyz User info: South}. The server and the device choose by
+ * the same rules.
+ *
+ * @param tag that a device must have, character by character
+ * @param pattern whether a star in it stands for any characters, also for none
+ * @param reference place of the backup in the list of references, from 0
+ */
+public record TagRule(String tag, boolean pattern, int reference) {
+    /** The free field of a catalog row, and the info field of a client, that holds a tag. */
+    public static final String FIELD = "tag";
+
+    /** How many reference backups one group restore may have. */
+    public static final int MOST_REFERENCES = 64;
+
+    /** How many rules one group restore may have. */
+    public static final int MOST = 128;
+
+    private static final Pattern TAG =
+            Pattern.compile("(?! )[^\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]{1,200}(?<! )");
+
+    /** Checks the tag and the place. */
+    public TagRule {
+        requireTag(tag);
+        if (reference < 0 || reference >= MOST_REFERENCES) {
+            throw new FormatException(
+                    "reference", Integer.toString(reference), 0, "0 to " + (MOST_REFERENCES - 1));
+        }
+    }
+
+    /** Passes a tag. @throws FormatException for what is none */
+    public static String requireTag(String tag) {
+        if (!TAG.matcher(tag).matches()) {
+            throw new FormatException(
+                    "tag", tag, 0, "1 to 200 visible characters in one line, no space at an end");
+        }
+        return tag;
+    }
+
+    /** The first rule that fits a device's tag. */
+    public static Optional<TagRule> choose(List<TagRule> rules, String device) {
+        return rules.stream().filter(rule -> rule.fits(device)).findFirst();
+    }
+
+    /** Whether a device with this tag is meant. Never goes back in the tag, so no tag makes it slow. */
+    public boolean fits(String device) {
+        if (!pattern || !tag.contains("*")) {
+            return tag.equals(device);
+        }
+        String[] parts = tag.split("\\*", -1);
+        if (!device.startsWith(parts[0])) {
+            return false;
+        }
+        int at = parts[0].length();
+        for (int i = 1; i < parts.length - 1; i++) {
+            at = device.indexOf(parts[i], at);
+            if (at < 0) {
+                return false;
+            }
+            at += parts[i].length();
+        }
+        String last = parts[parts.length - 1];
+        return device.length() - last.length() >= at && device.endsWith(last);
+    }
+}
