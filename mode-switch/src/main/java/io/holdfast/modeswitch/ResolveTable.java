@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * What the resolver knows: the Replication rows and the clients' addresses. An immutable value; each
@@ -20,6 +21,7 @@ import java.util.Set;
 public final class ResolveTable {
     private final List<ReplicationResource> rows;
     private final List<ClientAddress> clients;
+    private final Set<Endpoint> atNeitherSite;
     private final Map<Endpoint, ReplicationResource> rowAt = new HashMap<>();
     private final Map<String, List<ReplicationResource>> rowsOfHost = new HashMap<>();
     private final Map<Endpoint, ClientAddress> clientAt = new HashMap<>();
@@ -34,6 +36,14 @@ public final class ResolveTable {
      * @param clients local addresses of clients and their DR addresses
      */
     public ResolveTable(List<ReplicationResource> rows, List<ClientAddress> clients) {
+        this(rows, clients, Set.of());
+    }
+
+    private ResolveTable(
+            List<ReplicationResource> rows,
+            List<ClientAddress> clients,
+            Set<Endpoint> atNeitherSite) {
+        this.atNeitherSite = atNeitherSite;
         this.rows = List.copyOf(rows);
         this.clients = List.copyOf(clients);
         for (ReplicationResource row : this.rows) {
@@ -83,7 +93,11 @@ public final class ResolveTable {
                 rows,
                 clients.stream()
                         .map(c -> new ClientAddress(c.name(), c.address(), c.drAddress()))
-                        .toList());
+                        .toList(),
+                clients.stream()
+                        .filter(c -> c.isAtNeitherSite() && !c.retired())
+                        .map(ClientResource::address)
+                        .collect(Collectors.toUnmodifiableSet()));
     }
 
     /** The Replication rows, in their order. */
@@ -109,6 +123,11 @@ public final class ResolveTable {
     /** The client whose local address is exactly this one. */
     Optional<ClientAddress> clientAt(Endpoint local) {
         return Optional.ofNullable(clientAt.get(local));
+    }
+
+    /** Whether this is the address of a device that both sites dial as it is. */
+    boolean isAtNeitherSite(Endpoint address) {
+        return atNeitherSite.contains(address);
     }
 
     /** The clients of a local host, whatever their ports. */

@@ -23,7 +23,8 @@ import java.util.TreeSet;
  * <caption>What is an address, and what stands for it at DR (the first that applies)</caption>
  * <tr><th>place</th><th>address</th><th>rules</th></tr>
  * <tr><td>head</td><td>always</td><td>DR address of the client that has exactly this address; row with
- *     this host and port; row with this host and no port, which keeps the port; refused</td></tr>
+ *     this host and port; row with this host and no port, which keeps the port; a device without a
+ *     stand-in stays where it is; refused</td></tr>
  * <tr><td>{@code IP:x}</td><td>always</td><td>row with this host and port; row with this host; host of
  *     the DR address that all clients of this host share; refused</td></tr>
  * <tr><td>bare positional</td><td>an IP address, with or without a port, or a host name with a dot that
@@ -107,7 +108,7 @@ public final class Resolver {
         Optional<Target> target =
                 client.flatMap(c -> c.dr().map(dr -> new Target(dr, "client " + c.name())))
                         .or(() -> row(logical));
-        if (target.isEmpty() && table.leadsTo(logical)) {
+        if (target.isEmpty() && (table.leadsTo(logical) || table.isAtNeitherSite(logical))) {
             return logical;
         }
         if (target.isEmpty()) {

@@ -25,6 +25,7 @@ import java.util.regex.Pattern;
  * @param catalog name of its catalog resource; empty for the MBR's default catalog
  * @param retired whether it is backed up no more; its pieces can be restored until they expire
  * @param rules what is left out of its backups, and more
+ * @param tag of a device: the one that it must have; empty where it is believed
  */
 public record ClientResource(
         String name,
@@ -37,7 +38,11 @@ public record ClientResource(
         String group,
         Optional<String> catalog,
         boolean retired,
-        BackupRules rules) {
+        BackupRules rules,
+        Optional<String> tag) {
+    /** The only source of a device: its tag and its settings. */
+    public static final String SETTINGS = "settings://TAG";
+
     private static final String RETIRED = "retired";
     private static final String CRITICAL = "critical";
     private static final String NON_CRITICAL = "non-critical";
@@ -94,10 +99,51 @@ public record ClientResource(
                     0,
                     "1 to " + MOST_SOURCES + ", of " + MOST_SOURCE_CHARS + " characters together");
         }
+        tag.ifPresent(TagRule::requireTag);
+        boolean device = sources.equals(List.of(SETTINGS));
+        if (device
+                ? !rules.equals(BackupRules.NONE)
+                : tag.isPresent() || sources.stream().anyMatch(s -> s.startsWith("settings:"))) {
+            throw new FormatException(
+                    "client",
+                    name,
+                    0,
+                    "a device to have the one source "
+                            + SETTINGS
+                            + " and no rules for files, and no other client to have a tag");
+        }
         if (drAddress.isPresent() && drAddress.get().equals(address)) {
             throw new FormatException(
                     "client DR address", address.toString(), 0, "another one than at local");
         }
+    }
+
+    /** One without a tag. */
+    public ClientResource(
+            String name,
+            Endpoint address,
+            Optional<Endpoint> drAddress,
+            List<String> sources,
+            boolean critical,
+            String owner,
+            String domainKey,
+            String group,
+            Optional<String> catalog,
+            boolean retired,
+            BackupRules rules) {
+        this(
+                name,
+                address,
+                drAddress,
+                sources,
+                critical,
+                owner,
+                domainKey,
+                group,
+                catalog,
+                retired,
+                rules,
+                Optional.empty());
     }
 
     /** One that is backed up. */
@@ -172,6 +218,16 @@ public record ClientResource(
         }
     }
 
+    /** Whether its settings are backed up, and no files. */
+    public boolean isDevice() {
+        return sources.getFirst().equals(SETTINGS);
+    }
+
+    /** Whether both sites dial its one address: a device without a stand-in is in a house or an office, at neither site. */
+    public boolean isAtNeitherSite() {
+        return isDevice() && drAddress.isEmpty();
+    }
+
     /** The folder that all sources are in; a source that is alone, itself. */
     public String sourcePath() {
         if (sources.size() > 1 && sources.stream().anyMatch(Source::isNamed)) {
@@ -231,7 +287,8 @@ public record ClientResource(
                 info.text("group"),
                 resource.catalog(),
                 info.parse(RETIRED, info.optional(RETIRED).orElse("false"), ResourceInfo::truth),
-                BackupRules.of(info));
+                BackupRules.of(info),
+                info.optional(TagRule.FIELD));
     }
 
     /** The resource of this view, without region and optional fields. */
@@ -252,6 +309,7 @@ public record ClientResource(
             info.put(RETIRED, "true");
         }
         rules.write(info);
+        tag.ifPresent(text -> info.put(TagRule.FIELD, text));
         return new Resource(
                 id,
                 domain,

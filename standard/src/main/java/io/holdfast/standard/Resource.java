@@ -70,6 +70,8 @@ public record Resource(
         DOMAIN_KEY,
         /** The report of a rehearsal. */
         REHEARSAL,
+        /** A restore of settings to a group of devices, or a page of its results. */
+        GROUP_RESTORE,
         /** Whom to call when a site does not answer. */
         CONTACT,
         /** An agent, node or operator who may join, once. */

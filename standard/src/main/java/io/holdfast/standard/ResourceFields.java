@@ -27,6 +27,7 @@ public final class ResourceFields {
                                                     "owner",
                                                     "domainKey",
                                                     "group",
+                                                    TagRule.FIELD,
                                                     "retired"),
                                             BackupRules.FIELDS.stream())
                                     .toList()),
@@ -99,6 +100,7 @@ public final class ResourceFields {
                     case ACCOUNT, SIGN_ON, PORTAL, VERDICT -> resource;
                     case OWNER -> OwnerResource.of(resource).toResource(id);
                     case OPERATOR -> OperatorResource.of(resource).toResource(id);
+                    case GROUP_RESTORE -> resource;
                     case INVITATION, REVOCATION -> resource;
                 };
         return new Resource(

@@ -4,18 +4,21 @@ import io.holdfast.agent.OneLine;
 import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.GroupRestoreApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.api.Sizes;
+import io.holdfast.node.jobs.GroupJob;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.service.Harm;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Hold;
 import io.holdfast.standard.Site;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -49,13 +52,14 @@ record Danger(String what, List<String> harm, List<String> details, String reaso
         return new Danger(what, List.of(harm), List.of(), said(reason));
     }
 
-    /** Whether some calls of this name are dangerous. A failover, a restore and a revocation never wait. */
+    /** Whether some calls of this name are dangerous. A failover, the restore of one client and a revocation never wait. */
     static boolean isPossible(String call) {
         return Set.of(
                         "putResource",
                         "deleteResource",
                         "change",
                         "reconcileApply",
+                        "startGroupRestore",
                         "expire",
                         "release",
                         "abandonSite",
@@ -74,6 +78,10 @@ record Danger(String what, List<String> harm, List<String> details, String reaso
         return switch (call.argument()) {
             case Requests.Expire e ->
                     Optional.of(expiry(e, e.pieces().stream().map(node::piece).toList()));
+            case GroupRestoreApi.GroupStart start ->
+                    GroupJob.find(state, start.id())
+                            .filter(job -> !job.terms().dryRun())
+                            .map(job -> overwriting(job, start.reason()));
             case Requests.Release r -> Optional.of(release(r, state));
             case Requests.Abandon a ->
                     Optional.of(
@@ -146,6 +154,33 @@ record Danger(String what, List<String> harm, List<String> details, String reaso
                 "release the legal hold on " + held,
                 "What " + hold.who() + " has held (" + said(hold.reason()) + ") may expire again.",
                 request.reason());
+    }
+
+    private static Danger overwriting(GroupJob job, @Nullable String reason) {
+        GroupJob.Terms terms = job.terms();
+        List<String> details = new ArrayList<>(List.of("group restore " + job.id()));
+        for (GroupRestoreApi.GroupRule rule : terms.rules()) {
+            GroupRestoreApi.ReferenceBackup reference = terms.references().get(rule.reference());
+            details.add(
+                    "%s '%s': as %s was at %s, piece %s"
+                            .formatted(
+                                    rule.pattern() ? "tags like" : "tag",
+                                    rule.tag(),
+                                    reference.client(),
+                                    reference.backupTime(),
+                                    reference.piece()));
+        }
+        return new Danger(
+                "restore the settings of group "
+                        + terms.referenceGroup()
+                        + " to group "
+                        + terms.to(),
+                List.of(
+                        "The settings of up to "
+                                + terms.devices()
+                                + " devices are replaced; what no backup has of them is lost."),
+                details,
+                said(reason));
     }
 
     private static Danger removal(Site site) {

@@ -37,6 +37,7 @@ final class Rules {
         cluster();
         clients();
         files();
+        groups();
         whole(Permission.AUDIT, "audit", "auditPart", "verifyAudit");
         people();
     }
@@ -55,6 +56,12 @@ final class Rules {
         judged(VIEW, "searchJobs", JobSearchApi.Search.class, Shown::found);
         whole(VIEW, "storeForecasts");
         judged(VIEW, "jobCourse", UUID.class, Shown::course);
+    }
+
+    /** To sign an order takes the passphrase, and the right to see sealed pieces. */
+    private void groups() {
+        whole(RESTORE, "prepareGroupRestore", "startGroupRestore", "cancelGroupRestore");
+        whole(VIEW, "groupRestores", "groupRestore");
     }
 
     private void sites() {

@@ -4,6 +4,7 @@ import io.holdfast.agent.OneLine;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.AlertApi;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.GroupRestoreApi;
 import io.holdfast.node.api.HoldView;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.OwnerApi;
@@ -83,6 +84,7 @@ final class Deeds {
     private static final Set<String> DETAILS =
             Set.of(
                     "reason",
+                    "referenceGroup",
                     "source",
                     "level",
                     "targetPath",
@@ -155,6 +157,20 @@ final class Deeds {
                                             .name()
                                             .toLowerCase(Locale.ROOT)
                                             .replace('_', ' '));
+            case GroupRestoreApi.GroupRestore job ->
+                    new Deed(
+                                    asked.who(),
+                                    asked.action(),
+                                    job.to(),
+                                    Deed.Result.DONE,
+                                    asked.detail())
+                            .ended(
+                                    Deed.Result.DONE,
+                                    "%s %s, %d devices"
+                                            .formatted(
+                                                    job.dryRun() ? "dry run" : "job",
+                                                    job.id(),
+                                                    job.size()));
             case OwnerApi.Verdict verdict -> judged(asked, verdict);
             case RehearsalView report ->
                     asked.ended(Deed.Result.DONE, "verdict " + report.verdict());

@@ -28,11 +28,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.Stack;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.IParameterPreprocessor;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -71,6 +75,7 @@ final class ClientCommand {
             footer = {
                 "",
                 "Example: holdfast client add db1 --source /etc --source /srv",
+                "         holdfast client add thermostat-7 --method settings",
                 "         holdfast client add crit --address 10.10.11.22 \\",
                 "             --dr-address 10.50.4.22 --critical --source /home"
             })
@@ -97,7 +102,36 @@ final class ClientCommand {
                 description = "Print lines to paste, also with --address HOST:PORT.")
         private boolean invite;
 
+        @Option(
+                names = "--method",
+                paramLabel = "settings",
+                preprocessor = Device.class,
+                description =
+                        "It is a device: its settings and its tag are backed up. Short for --source "
+                                + ClientResource.SETTINGS
+                                + ".")
+        @SuppressWarnings("UnusedVariable") // it is read as --source
+        private @Nullable String method;
+
         @Mixin private Validity validity = new Validity();
+
+        /** Reads {@code --method settings} as the source that it stands for. */
+        static final class Device implements IParameterPreprocessor {
+            @Override
+            public boolean preprocess(
+                    Stack<String> args,
+                    CommandSpec command,
+                    ArgSpec option,
+                    Map<String, Object> info) {
+                if (args.isEmpty() || !args.pop().equals("settings")) {
+                    throw new CommandLine.ParameterException(
+                            command.commandLine(),
+                            "--method takes 'settings'. Any other method is named by --source METHOD://NAME.");
+                }
+                args.push("--source=" + ClientResource.SETTINGS);
+                return true;
+            }
+        }
 
         /** Those of a client, but for those that have a default. */
         static void addFields(CommandSpec command) {
@@ -182,13 +216,16 @@ final class ClientCommand {
                 Saved<Inviting.Agents> invited =
                         new Inviting(cluster, validity).agents(added, keys, BOTH);
                 boolean lacksStandIn =
-                        client.drAddress().isEmpty() && !cluster.context().nodes(Site.DR).isEmpty();
+                        client.drAddress().isEmpty()
+                                && !client.isDevice()
+                                && !cluster.context().nodes(Site.DR).isEmpty();
                 output.saved(
                         invited,
                         "Client "
                                 + name
                                 + " is added. "
                                 + invited.result().text()
+                                + hint(client)
                                 + (lacksStandIn
                                         ? "While DR is active it is SUSPENDED, unless it gets a stand-in there: holdfast client enrol "
                                                 + name
@@ -202,13 +239,22 @@ final class ClientCommand {
             result.put("agents", enrolled.folders().stream().map(Path::toString).toList());
             StringBuilder text = new StringBuilder();
             text.append("Client ").append(name).append(" is ").append(id).append(". ");
-            text.append(Enrolment.start(enrolled.folders()));
-            if (client.drAddress().isEmpty()) {
+            text.append(Enrolment.start(enrolled.folders())).append(hint(client));
+            if (client.drAddress().isEmpty() && !client.isDevice()) {
                 text.append("It has no DR address: in DR mode it is SUSPENDED.\n");
             }
             output.saved(enrolled.stored().with(result), text.toString());
             return ExitCode.DONE;
         }
+    }
+
+    private static String hint(ClientResource client) {
+        return client.isDevice()
+                ? """
+                Say where its settings and its tag are, in the file data/settings.json of its agent, as in:
+                  {"folder": "/etc/thermostat", "tag": "Acme xyz, South"}
+                """
+                : "";
     }
 
     /** Two agents cannot listen at one address; a retired client's is free. */

@@ -116,12 +116,12 @@ final class Jobs {
     }
 
     /** Waits before the next question: a tenth of the time so far, so that a short job is seen to end at once. */
-    private static void pause(long beganNanos) throws InterruptedException {
+    static void pause(long beganNanos) throws InterruptedException {
         Thread.sleep(Math.clamp((System.nanoTime() - beganNanos) / 10_000_000, 60, 400));
     }
 
     /** What is said when the command is ended from outside, as by Ctrl-C, while it watches a job. */
-    private static final class Farewell implements AutoCloseable {
+    static final class Farewell implements AutoCloseable {
         private final Thread hook;
 
         Farewell(Output.Progress progress, String line) {

@@ -38,6 +38,7 @@ final class RecordCommands {
     /** Groups of clients. */
     @Command(
             name = "group",
+            subcommands = {GroupRestoreCommand.class, GroupRestoresCommand.class},
             footer = {"", "Example: holdfast group list"})
     static final class Groups {}
 

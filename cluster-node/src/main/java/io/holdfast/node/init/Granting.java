@@ -15,11 +15,16 @@ import io.holdfast.node.api.SealedPiece;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.TagRule;
 import java.io.IOException;
+import java.security.PrivateKey;
 import java.security.PublicKey;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -60,6 +65,15 @@ public record Granting(
                                         .toList()));
     }
 
+    /** The same for the references of a group restore, whose readers get their keys in another way. */
+    public static List<Granting> prepare(NodeApi api, List<PieceView> pieces) {
+        List<DomainKeyResource> domains =
+                resources(api, Resource.Type.DOMAIN_KEY).map(DomainKeyResource::of).toList();
+        return pieces.stream()
+                .map(view -> new Granting(view, api.sealedPiece(view.piece()), List.of(), domains))
+                .toList();
+    }
+
     private static Stream<Resource> resources(NodeApi api, Resource.Type type) {
         return api.resources(type.word()).stream().map(ResourceView::toResource);
     }
@@ -72,24 +86,53 @@ public record Granting(
      * @throws ApiException FAILED when the passphrase is wrong, or the piece does not open
      */
     public String make(char[] passphrase, TlsMaterial operator) throws IOException {
+        Reference root = roots(List.of(this), passphrase).getFirst();
+        return Base64.getUrlEncoder()
+                .withoutPadding()
+                .encodeToString(Grants.make(header(), root, readers, operator).toByteArray());
+    }
+
+    private PieceHeader header() throws StoreException.Corrupt {
+        return PieceHeader.parse(Base64.getDecoder().decode(sealed.header()));
+    }
+
+    /**
+     * Opens the keys of pieces.
+     *
+     * @param passphrase wiped here
+     * @throws ApiException FAILED when the passphrase is wrong, or a piece does not open
+     */
+    public static List<Reference> roots(List<Granting> pieces, char[] passphrase)
+            throws IOException {
+        Map<UUID, PrivateKey> opened = new HashMap<>();
         try {
-            PieceHeader header = PieceHeader.parse(Base64.getDecoder().decode(sealed.header()));
-            DomainKeyResource domain =
-                    domains.stream()
-                            .filter(key -> key.domain().equals(header.domain()))
-                            .findFirst()
-                            .orElseThrow(() ->
-                                    failed(
-                                            "The record has no key of the dedup domain of piece "
-                                                    + piece.piece()
-                                                    + ".",
-                                            "The cluster's record is not whole; see: holdfast status."));
-            Reference root =
-                    header.recover(
-                            DomainSecret.open(domain, passphrase).recoveryKey().privateKey());
-            return Base64.getUrlEncoder()
-                    .withoutPadding()
-                    .encodeToString(Grants.make(header, root, readers, operator).toByteArray());
+            List<Reference> roots = new ArrayList<>();
+            for (Granting one : pieces) {
+                roots.add(one.root(passphrase, opened));
+            }
+            return roots;
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
+    }
+
+    /** @param opened recovery keys by domain: each takes a second to open */
+    private Reference root(char[] passphrase, Map<UUID, PrivateKey> opened) throws IOException {
+        try {
+            PieceHeader header = header();
+            String tag = piece.optional().get(TagRule.FIELD);
+            if (tag != null
+                    && !(header.record().piece().equals(piece.piece())
+                            && header.record().client().equals(piece.client())
+                            && tag.equals(header.record().optional().get(TagRule.FIELD)))) {
+                throw new WrongKey("it has another device or tag than the catalog says");
+            }
+            PrivateKey key = opened.get(header.domain());
+            if (key == null) {
+                key = DomainSecret.open(domain(header), passphrase).recoveryKey().privateKey();
+                opened.put(header.domain(), key);
+            }
+            return header.recover(key);
         } catch (WrongPassphrase e) {
             throw failed(
                     "The passphrase does not open the backups of client "
@@ -100,9 +143,19 @@ public record Granting(
             throw failed(
                     "Piece " + piece.piece() + " cannot be opened: " + e.getMessage() + ".",
                     "See where else it is kept: holdfast pieces.");
-        } finally {
-            Arrays.fill(passphrase, '\0');
         }
+    }
+
+    private DomainKeyResource domain(PieceHeader header) {
+        return domains.stream()
+                .filter(key -> key.domain().equals(header.domain()))
+                .findFirst()
+                .orElseThrow(() ->
+                        failed(
+                                "The record has no key of the dedup domain of piece "
+                                        + piece.piece()
+                                        + ".",
+                                "The cluster's record is not whole; see: holdfast status."));
     }
 
     private static ApiException failed(String what, String next) {

@@ -26,6 +26,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.TagRule;
 import io.holdfast.standard.TimeSpan;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -327,6 +328,8 @@ final class JobEnds {
             Map<String, String> more = new TreeMap<>();
             more.put("root", piece.header().root().toString());
             more.put("files", Long.toString(outcome.getFilesTotal()));
+            Optional.ofNullable(piece.header().record().optional().get(TagRule.FIELD))
+                    .ifPresent(tag -> more.put(TagRule.FIELD, tag));
             more.put("warnings", Long.toString(outcome.getWarnings()));
             more.putAll(kept(job, Shrinkage.fields(shrunk, outcome)));
             if (outcome.getAfterFailed()) {

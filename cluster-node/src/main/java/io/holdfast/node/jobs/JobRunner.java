@@ -67,6 +67,7 @@ public final class JobRunner implements AutoCloseable {
     private final JobJournal journal;
     private final Alarms alarms;
     private final JobEnds ends;
+    private final SettingsJobs settings;
     private final Map<UUID, Follower> running = new ConcurrentHashMap<>();
 
     /** Left to the next leader. */
@@ -122,6 +123,7 @@ public final class JobRunner implements AutoCloseable {
         this.journal = journal;
         this.alarms = alarms;
         this.ends = new JobEnds(log, peers, journal, alarms, lostAfter);
+        this.settings = new SettingsJobs(peers, journal, alarms);
     }
 
     /** This node leads the active site from now on: takes over every open job. */
@@ -455,6 +457,9 @@ public final class JobRunner implements AutoCloseable {
     private Outcome order(JobRecord job, Follower follower)
             throws RemoteException, InterruptedException {
         RecordView lookup = RecordView.in(log.state());
+        if (SettingsJobs.isOf(job)) {
+            return settings.run(lookup, job);
+        }
         JobOrder order = orderOf(lookup, job);
         Endpoint endpoint = JobPlanner.agentOf(lookup, job);
         journal.attach(job.id(), order.getInput(), order.getOutput());

@@ -64,6 +64,7 @@ public final class OldNodes {
                     APPROVAL,
                     CONTACT,
                     FOUR_EYES,
+                    GROUP_RESTORE,
                     INVITATION,
                     OWNER,
                     PORTAL,

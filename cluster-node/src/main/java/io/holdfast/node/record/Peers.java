@@ -9,6 +9,7 @@ import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.storage.CollectorClient;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.tls.ChannelCache;
+import io.holdfast.agent.tls.GrpcTls;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.agent.wire.RemoteException;
@@ -52,6 +53,7 @@ public final class Peers implements AutoCloseable {
     private final Supplier<Epoch> epoch;
     private final Supplier<Mbr> mbr;
     private final ChannelCache channels;
+    private final Alarms alarms;
     private final InstantSource clock;
 
     /** @param alarms told when somebody else answers than was meant */
@@ -65,6 +67,7 @@ public final class Peers implements AutoCloseable {
         this.tls = tls;
         this.epoch = epoch;
         this.mbr = mbr;
+        this.alarms = alarms;
         this.channels = new ChannelCache(tls, alarms);
     }
 
@@ -103,6 +106,11 @@ public final class Peers implements AutoCloseable {
             Endpoint endpoint, UUID client, Duration deadline) {
         return agent(endpoint, client)
                 .withDeadlineAfter(deadline.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** A channel of its own to a client's agent; the caller shuts it down. */
+    public ManagedChannel dialOnce(Endpoint endpoint, UUID client) {
+        return GrpcTls.channel(endpoint, tls, PeerIdentity.AGENT, client.toString(), alarms);
     }
 
     /** Hangs up on the agents that were revoked since they were dialled. */

@@ -393,7 +393,7 @@ public final class RecordView {
 
     /** Why a client cannot be reached while {@code site} is active; empty when it can. */
     public static Optional<String> suspension(ClientResource client, Site site) {
-        return site == Site.DR && client.drAddress().isEmpty()
+        return site == Site.DR && client.drAddress().isEmpty() && !client.isAtNeitherSite()
                 ? Optional.of(
                         "SUSPENDED_IN_DR: client "
                                 + client.name()

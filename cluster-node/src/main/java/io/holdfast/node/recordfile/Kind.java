@@ -169,6 +169,10 @@ public enum Kind {
                     "How long each of the two may take, as in 10m. Default: 1h."),
             Field.optional("bandwidth", "SIZE", "It sends no more within a second, as in 10MB."),
             Field.optional(
+                    "tag",
+                    "TEXT",
+                    "Of a device: the tag that it must have. If it says another one, it is neither backed up nor given a group's settings."),
+            Field.optional(
                     "retired",
                     Field.TRUTH,
                     "Backed up no more; its pieces can be restored until they expire.")),

@@ -102,6 +102,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     private Runnable garbage = () -> {};
     private Runnable successors = () -> {};
     private Supplier<Runnable> history = () -> () -> {};
+    private Supplier<Runnable> groups = () -> () -> {};
     private Runnable indexing = () -> {};
     private Runnable removal = () -> {};
     private @Nullable Epoch allowed;
@@ -175,6 +176,11 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     /** What writes the history, a new one each time this node begins to lead; set before anything begins. */
     void chronicles(Supplier<Runnable> rounds) {
         history = rounds;
+    }
+
+    /** What runs group restores, a new one each time this node begins to lead; set before anything begins. */
+    void restoresGroups(Supplier<Runnable> rounds) {
+        groups = rounds;
     }
 
     /** What has agents index their new backups; set before anything begins. */
@@ -325,6 +331,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
         loop("indexing", CALM, indexing);
         loop("garbage", Duration.ofSeconds(1), () -> garbage.run());
         loop("successors", SLOW, this::takeUp);
+        loop("group-restores", SLOW, Duration.ofSeconds(5), groups.get());
         loop("history", Duration.ofSeconds(2), history.get());
     }
 

@@ -30,6 +30,7 @@ import io.holdfast.node.config.RoleFile;
 import io.holdfast.node.console.people.Visitors;
 import io.holdfast.node.history.Chronicle;
 import io.holdfast.node.history.HistoryService;
+import io.holdfast.node.jobs.GroupRestorer;
 import io.holdfast.node.jobs.JobJournal;
 import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.jobs.Protector;
@@ -55,6 +56,7 @@ import io.holdfast.node.service.Attention;
 import io.holdfast.node.service.Certificates;
 import io.holdfast.node.service.DisasterService;
 import io.holdfast.node.service.FindService;
+import io.holdfast.node.service.GroupRestoreService;
 import io.holdfast.node.service.IndexCare;
 import io.holdfast.node.service.Invitations;
 import io.holdfast.node.service.JobSearch;
@@ -560,6 +562,8 @@ final class NodeServer implements AutoCloseable {
         services.restsBy(controller.tempo());
         events.to(services);
         services.commandsWhile(controller::mayCommand);
+        services.restoresGroups(
+                GroupRestorer.of(log, peers, controller::mayCommand, alarms, audit, clock));
         services.drainsWhile(() -> controller.state().role() == SiteRole.DRAINING);
         GroupWatch group =
                 own(
@@ -592,6 +596,7 @@ final class NodeServer implements AutoCloseable {
         List<Object> parts = new ArrayList<>(List.of(api));
         parts.add(new DisasterService(log, watch, controller, mbrFile::current, clock));
         parts.add(finder);
+        parts.add(new GroupRestoreService(api.serving(), log, peers, clock));
         PeopleService people = new PeopleService(api.serving(), log, tls, config.identity(), clock);
         parts.add(people);
         parts.add(new OwnerService(api.serving(), log, api, tls, clock));

@@ -24,6 +24,7 @@ import io.holdfast.node.init.AgentIssuer;
 import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.RecordedKey;
 import io.holdfast.node.jobs.AgentWords;
+import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.Tempo;
 import io.holdfast.replication.site.MachineReport;
 import io.holdfast.replication.state.ClusterState;
@@ -197,7 +198,10 @@ public final class Certificates implements AutoCloseable {
                                     && (now - last.nextNanos() >= 0
                                             || last.problem() == null
                                                     && !last.digest().equals(digest));
-            if (due && client.resource().optional().containsKey(RecordedKey.field(config.site()))) {
+            if (due
+                    && client.resource()
+                            .optional()
+                            .containsKey(RecordedKey.field(keySite(client.resource())))) {
                 seen.put(
                         client.resource().id(),
                         last == null
@@ -239,12 +243,24 @@ public final class Certificates implements AutoCloseable {
                 last.chain(), last.digest(), false, System.nanoTime() + SILENT.toNanos(), why);
     }
 
+    /** Whose agent this node looks after: that of its site. While DR is active, also the one agent of a device. */
+    private Site keySite(Resource client) {
+        RecordView lookup = RecordView.in(record.get());
+        return config.site() == Site.DR
+                        && lookup.state().epoch().site() == Site.DR
+                        && lookup.client(client.id())
+                                .filter(c -> c.view().isAtNeitherSite())
+                                .isPresent()
+                ? Site.LOCAL
+                : config.site();
+    }
+
     /** Asks an agent for its certificate, and brings what it lacks. */
     private Seen ask(Resource client) throws CertificateException {
         ClientResource view = ClientResource.of(client);
         Endpoint address =
                 config.site() == Site.DR ? view.drAddress().orElse(view.address()) : view.address();
-        RecordedKey recorded = RecordedKey.of(client, config.site()).orElseThrow();
+        RecordedKey recorded = RecordedKey.of(client, keySite(client)).orElseThrow();
         ManagedChannel channel = GrpcTls.channel(address, tls, recorded.key());
         try {
             var agent =
@@ -259,7 +275,7 @@ public final class Certificates implements AutoCloseable {
             }
             if (isDue(CertificateService.read(reply.getChainList()))) {
                 for (X509Certificate c :
-                        issuer.orElseThrow().issue(client, config.site(), revocations)) {
+                        issuer.orElseThrow().issue(client, keySite(client), revocations)) {
                     more.addChain(ByteString.copyFrom(c.getEncoded()));
                 }
             }

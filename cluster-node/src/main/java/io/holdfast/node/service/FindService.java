@@ -95,6 +95,7 @@ public final class FindService implements FindApi {
                                 ? lookup.clients()
                                 : List.of(lookup.client(search.client())))
                         .stream()
+                                .filter(client -> !client.view().isDevice()) // it has no files
                                 .filter(client ->
                                         rights.may(
                                                 Permission.RESTORE,

@@ -61,7 +61,10 @@ public final class IndexCare implements Runnable {
             }
             told.put(due.getKey(), due.getValue());
             try {
-                RecordView.in(state.get()).client(due.getKey()).ifPresent(index);
+                RecordView.in(state.get())
+                        .client(due.getKey())
+                        .filter(client -> !client.view().isDevice())
+                        .ifPresent(index);
             } catch (RuntimeException e) {
                 LOG.info(
                         "Client {} does not index its backups now: {}",

@@ -135,6 +135,7 @@ final class ResourceService {
                         "Refused: verdicts are signed by data owners",
                         "See: holdfast owner --help");
             }
+            requireNoGroupRestore(resource);
             if (resource.type() == Resource.Type.SIGN_ON) {
                 var _ = SignOn.of(resource.info());
             }
@@ -154,6 +155,15 @@ final class ResourceService {
         }
     }
 
+    private static void requireNoGroupRestore(Resource resource) {
+        if (resource.type() == Resource.Type.GROUP_RESTORE) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "Refused: group restores have calls of their own",
+                    "See: holdfast group restores --help");
+        }
+    }
+
     /** An agent would refuse them, each night. */
     private static void requirePatterns(ClientResource client) {
         try {
@@ -170,6 +180,7 @@ final class ResourceService {
 
     private void requireUnneeded(UUID id) {
         requireNoPieces(id);
+        stored(log.state(), id).ifPresent(ResourceService::requireNoGroupRestore);
         if (Verdicts.isEvidence(log.state(), id)) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,

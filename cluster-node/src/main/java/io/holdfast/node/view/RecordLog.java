@@ -47,6 +47,11 @@ public final class RecordLog implements RaftEvents {
     /** What an event says to people; empty when it says nothing that another one does not. */
     static Optional<String> line(RecordView lookup, RecordEvent event) {
         return switch (event) {
+            // Each second while one runs; the leader tells how it has ended.
+            case RecordEvent.ResourceWritten e when e.now().type() == Resource.Type.GROUP_RESTORE ->
+                    Optional.empty();
+            case RecordEvent.ResourceRemoved e when e.was().type() == Resource.Type.GROUP_RESTORE ->
+                    Optional.empty();
             case RecordEvent.ResourceWritten e ->
                     Optional.of(
                             name(e.now())

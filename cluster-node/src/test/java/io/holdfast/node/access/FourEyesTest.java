@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ApprovalApi;
 import io.holdfast.node.api.ApprovalApi.State;
+import io.holdfast.node.api.GroupRestoreApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.approvals.QueuePage;
+import io.holdfast.node.jobs.Estate;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.node.view.Needs;
@@ -64,6 +66,28 @@ class FourEyesTest {
                 FourEyes.facts(scene.cluster.reread().state(), scene.revocations, scene.now)
                         .toList(),
                 0);
+    }
+
+    @Test
+    void aGroupRestoreWaitsAndShowsWhichBackupGoesToWhichTagButItsDryRunDoesNot() throws Exception {
+        Estate estate = new Estate(scene.cluster);
+        estate.house("any");
+        UUID job = estate.prepare(estate.plan(false));
+
+        UUID id =
+                waits(() ->
+                        ada.startGroupRestore(new GroupRestoreApi.GroupStart(job, "new street")));
+
+        assertThat(sam.approvals().waiting().getFirst().toString())
+                .contains(
+                        "group Model house to group New houses",
+                        "User info: South': as south was at",
+                        "new street");
+        assertThat(approve(sam, id)).isEqualTo(State.DONE);
+        ada.startGroupRestore(
+                new GroupRestoreApi.GroupStart(estate.prepare(estate.plan(true)), null));
+        assertThat(scene.reached)
+                .containsExactly("startGroupRestore by ada", "startGroupRestore by ada");
     }
 
     @Test

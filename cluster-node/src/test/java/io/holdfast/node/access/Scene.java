@@ -139,7 +139,12 @@ final class Scene implements Registrar {
         fake.resources.clear();
         state().resources()
                 .forEach(r -> fake.resources.add(ResourceView.of(r.resource(), r.version())));
-        Object answer = call.name().equals("jobCourse") ? RESTORE : call.on(fake);
+        Object answer =
+                switch (call.name()) {
+                    case "jobCourse" -> RESTORE;
+                    case "startGroupRestore" -> write(List.of());
+                    default -> call.on(fake);
+                };
         if (!call.route().startsWith("GET")) {
             reached.add(call.name() + " by " + Caller.current().orElseThrow().id());
         }

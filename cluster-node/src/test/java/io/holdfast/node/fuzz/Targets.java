@@ -133,6 +133,7 @@ final class Targets {
         all.record();
         all.files();
         all.store();
+        all.targets.addAll(SettingsTargets.all(temp));
         return all.targets;
     }
 

@@ -257,7 +257,15 @@ public final class TestCluster {
         TestCluster other = new TestCluster(ClusterState.empty());
         other.now = now;
         other.apply(epoch, new Command.SeedBegin(seed, bytes.size(), sha256(bytes)));
-        other.apply(epoch, new Command.SeedChunk(seed, 0, bytes));
+        int most = 1 << 20;
+        for (int at = 0; at < bytes.size(); at += most) {
+            other.apply(
+                    epoch,
+                    new Command.SeedChunk(
+                            seed,
+                            at / most,
+                            bytes.substring(at, Math.min(bytes.size(), at + most))));
+        }
         other.apply(
                 epoch,
                 new Command.SeedEnd(

@@ -18,6 +18,7 @@ public interface NodeApi
         extends CoreApi,
                 DisasterApi,
                 FindApi,
+                GroupRestoreApi,
                 ApprovalApi,
                 AuditApi,
                 HistoryApi,

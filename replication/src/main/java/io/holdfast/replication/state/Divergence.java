@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * Decides what of a lineage that a forced change left behind is unknown to the lineage that goes on
@@ -21,7 +22,7 @@ import java.util.UUID;
  * <p>Each change that the returned site acknowledged beyond the fork stands in the report once: those
  * of resources under their resource, those of jobs under their job, notes of the audit as they are.
  * What a lineage writes about itself is not carried over: how replication stood, what was protected,
- * who was suspended, drains. Deeds of the {@link AuditChain} are carried over by the nodes that have them.
+ * who was suspended, drains, how far a group restore was. Deeds of the {@link AuditChain} are carried over by the nodes that have them.
  *
  * <p>The log may have been purged up to some entry beyond the fork. Therefore a resource stands in the
  * report also when only its end differs from the base, without the entries that changed it.
@@ -184,6 +185,10 @@ public final class Divergence {
         if (purged && fork.isBefore(lastTerm, lastIndex)) {
             touched.addAll(different(fork.base(), end));
         }
+        touched.removeIf(id ->
+                Stream.of(fork.base(), end)
+                        .map(resources -> resources.get(id))
+                        .anyMatch(one -> one != null && one.type() == Resource.Type.GROUP_RESTORE));
         return new ReturnReport(
                 lineage,
                 theirs.epoch(),

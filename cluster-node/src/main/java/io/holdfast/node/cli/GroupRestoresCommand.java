@@ -1,0 +1,199 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.GroupRestoreApi.DeviceResult;
+import io.holdfast.node.api.GroupRestoreApi.GroupDevice;
+import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
+import io.holdfast.node.api.NodeApi;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Lists group restores, and shows, watches or cancels one. */
+@Command(
+        name = "restores",
+        description =
+                "List the group restores; or show one with the result of each device, wait for it, or cancel it.",
+        footer = {
+            "",
+            "Example: holdfast group restores",
+            "         holdfast group restores 0192 --wait"
+        })
+final class GroupRestoresCommand extends ApiCommand {
+    /** Of a larger group, a restore prints only the devices that need somebody. */
+    private static final int FEW = 50;
+
+    /** How long no node may answer. The job outlives a failover, and this command may. */
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    @Parameters(
+            index = "0",
+            arity = "0..1",
+            paramLabel = "JOB",
+            description = "Its id, or the beginning of that.")
+    private @Nullable ShortId job;
+
+    @Option(names = "--wait", description = "Wait until it has ended.")
+    private boolean waits;
+
+    @Option(
+            names = "--cancel",
+            description = "Ask no more devices. Those that have the new settings keep them.")
+    private boolean cancel;
+
+    @Override
+    int run(ClusterClient cluster, Output output) throws InterruptedException {
+        if (job == null) {
+            if (waits || cancel) {
+                throw new Problem(
+                        ExitCode.USAGE, "Which job is meant?", "See: holdfast group restores");
+            }
+            return list(cluster.read(NodeApi::groupRestores), output);
+        }
+        UUID id =
+                job.among(
+                        "group restore",
+                        "holdfast group restores",
+                        () -> cluster.read(NodeApi::groupRestores).stream().map(GroupRestore::id));
+        if (cancel) {
+            var _ = cluster.write(api -> api.cancelGroupRestore(id));
+        }
+        int exit =
+                show(
+                        waits || cancel
+                                ? await(cluster, id, output)
+                                : cluster.read(api -> api.groupRestore(id)),
+                        true,
+                        output);
+        return waits ? exit : ExitCode.DONE;
+    }
+
+    private static int list(List<GroupRestore> jobs, Output output) {
+        Text.Table table =
+                new Text.Table("JOB", "PREPARED", "BY", "FROM", "TO", "STATE", "DEVICES");
+        for (GroupRestore job : jobs) {
+            table.row(
+                    job.id().toString(),
+                    Text.time(job.prepared()),
+                    job.by(),
+                    job.referenceGroup(),
+                    job.to(),
+                    job.state() + (job.dryRun() ? ", dry run" : ""),
+                    job.summary());
+        }
+        output.result(
+                jobs,
+                table.isEmpty()
+                        ? "None yet. See: holdfast group restore --help"
+                        : table.toString());
+        return ExitCode.DONE;
+    }
+
+    /**
+     * Watches a job until it has ended, and answers it with its devices.
+     *
+     * @throws ApiException UNKNOWN when no node that leads could tell for a minute
+     */
+    static GroupRestore await(ClusterClient cluster, UUID id, Output output)
+            throws InterruptedException {
+        String later = "Look: holdfast group restores " + id;
+        long began = System.nanoTime();
+        long heard = began;
+        try (Output.Progress progress = output.progress();
+                Jobs.Farewell _ =
+                        new Jobs.Farewell(
+                                progress,
+                                "The group restore goes on without this command. " + later)) {
+            while (true) {
+                try {
+                    Optional<GroupRestore> now =
+                            cluster.poll(NodeApi::groupRestores).stream()
+                                    .filter(job -> job.id().equals(id))
+                                    .findFirst();
+                    if (now.filter(job -> job.state().hasEnded()).isPresent()) {
+                        return cluster.poll(api -> api.groupRestore(id));
+                    }
+                    if (now.isPresent() && cluster.poll(NodeApi::health).writable()) {
+                        heard = System.nanoTime();
+                        progress.show(
+                                "group restore  " + now.get().state() + "  " + now.get().summary());
+                    }
+                } catch (ApiException e) {
+                    if (e.kind() != ApiException.Kind.UNAVAILABLE
+                            && e.kind() != ApiException.Kind.UNKNOWN) {
+                        throw e;
+                    }
+                }
+                if (System.nanoTime() - heard > PATIENCE.toNanos()) {
+                    throw new ApiException(
+                            ApiException.Kind.UNKNOWN,
+                            "The outcome of group restore "
+                                    + id
+                                    + " is not known: no active site tells of it.",
+                            "It goes on when one is active, also after a failover. " + later);
+                }
+                Jobs.pause(began);
+            }
+        }
+    }
+
+    /**
+     * Prints a job, and answers its exit code.
+     *
+     * @param all whether every device is listed, however many they are
+     */
+    static int show(GroupRestore job, boolean all, Output output) {
+        List<GroupDevice> listed =
+                job.devices().stream()
+                        .filter(device -> all || job.size() <= FEW || !device.result().isGood())
+                        .sorted(Comparator.comparing(GroupDevice::result))
+                        .toList();
+        Text.Table table = new Text.Table("DEVICE", "RESULT", "REFERENCE", ">TRIES", "TAG", "WHY");
+        listed.forEach(device ->
+                table.row(
+                        device.name(),
+                        device.result().name(),
+                        device.reference().isEmpty() ? "-" : device.reference(),
+                        Integer.toString(device.tries()),
+                        device.tag().isEmpty() ? "-" : device.tag(),
+                        device.message()));
+        StringBuilder text = new StringBuilder(table.isEmpty() ? "" : table + "\n");
+        text.append(
+                "%s from '%s' to '%s': %s. %s.%n"
+                        .formatted(
+                                job.dryRun() ? "Dry run" : "Group restore",
+                                job.referenceGroup(),
+                                job.to(),
+                                job.state(),
+                                job.summary()));
+        job.devices().stream()
+                .filter(device -> device.result().isGood())
+                .collect(
+                        Collectors.groupingBy(
+                                GroupDevice::reference, TreeMap::new, Collectors.counting()))
+                .forEach((reference, count) ->
+                        text.append("  as " + reference + ": " + Text.count(count) + "\n"));
+        if (listed.size() < job.size()) {
+            text.append("Each device: holdfast group restores ").append(job.id()).append('\n');
+        }
+        output.result(job, text.toString());
+        return switch (job.state()) {
+            case PREPARED, RUNNING, CANCELLING, COMPLETE -> ExitCode.DONE;
+            case CANCELLED -> ExitCode.FAILED;
+            case INCOMPLETE ->
+                    job.counts().keySet().stream().anyMatch(DeviceResult::isGood)
+                            ? ExitCode.INCOMPLETE
+                            : job.counts().containsKey(DeviceResult.UNKNOWN)
+                                    ? ExitCode.UNKNOWN
+                                    : ExitCode.FAILED;
+        };
+    }
+}

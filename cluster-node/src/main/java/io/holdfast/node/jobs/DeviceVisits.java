@@ -1,0 +1,169 @@
+package io.holdfast.node.jobs;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.agent.Alarms;
+import io.holdfast.agent.proto.v1.GroupKey;
+import io.holdfast.agent.proto.v1.GroupOrder;
+import io.holdfast.agent.proto.v1.ReadSettingsRequest;
+import io.holdfast.agent.proto.v1.SettingsPiece;
+import io.holdfast.agent.proto.v1.WriteSettingsReply;
+import io.holdfast.agent.proto.v1.WriteSettingsRequest;
+import io.holdfast.agent.settings.SettingsDevice;
+import io.holdfast.agent.wire.GroupOrders;
+import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.GroupRestoreApi.DeviceResult;
+import io.holdfast.node.jobs.GroupJob.Device;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.node.record.RecordView.Client;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.TagRule;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The steps of a group restore for one device (F95): ask for its tag, compare, and on a match write. Thread-safe.
+ *
+ * <p>A device is held to the tag that the record has for it, and to the first one that it has answered in this job. So a
+ * liar gets the settings of one kind at most, and of its own kind where an operator has recorded that.
+ */
+final class DeviceVisits {
+    private final GroupJob job;
+    private final List<TagRule> rules;
+    private final GroupOrder order;
+    private final List<Carried> pieces;
+    private final DeviceLine.Dial dial;
+    private final Alarms alarms;
+
+    /** A reference backup, or why this node does not have it now. */
+    record Carried(@Nullable SettingsPiece piece, String problem) {}
+
+    /** @param pieces one for each reference */
+    DeviceVisits(GroupJob job, List<Carried> pieces, DeviceLine.Dial dial, Alarms alarms) {
+        this.job = job;
+        this.rules = job.rules();
+        this.pieces = List.copyOf(pieces);
+        this.dial = dial;
+        this.alarms = alarms;
+        try {
+            this.order = GroupOrder.parseFrom(Base64.getDecoder().decode(job.terms().order()));
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException(
+                    "The order was read when job " + job.id() + " was prepared", e);
+        }
+    }
+
+    /** Tries a device once, and says what has become of it. */
+    Device visit(RecordView lookup, Device before) {
+        Optional<Client> client =
+                lookup.client(before.client())
+                        .filter(c -> c.view().isDevice() && !c.view().retired());
+        if (client.isEmpty() || !client.get().view().group().equals(job.terms().to())) {
+            return before.with(
+                    mayHaveThem(before) ? DeviceResult.FAILED : DeviceResult.SKIPPED,
+                    "It is no device of the group any more"
+                            + (mayHaveThem(before) ? ", and may have taken the settings" : ""));
+        }
+        ClientResource view = client.get().view();
+        Device device = before.tried();
+        try {
+            return ask(lookup, view, device);
+        } catch (RemoteException e) {
+            return unanswered(device, e);
+        } catch (ApiException | IllegalArgumentException e) {
+            return device.with(
+                    DeviceResult.FAILED,
+                    "Its address cannot be dialled: " + AgentWords.line(e.getMessage()));
+        }
+    }
+
+    private Device ask(RecordView lookup, ClientResource view, Device device)
+            throws RemoteException {
+        Identifier read = lookup.physical(identifier(view, "READ", SettingsDevice.TAG));
+        try (DeviceLine line = dial.to(read.endpoint(), device.client())) {
+            String tag =
+                    line.read(ReadSettingsRequest.newBuilder().setIdentifier(read.toString()))
+                            .getTag();
+            Optional<String> lie = SettingsJobs.lie(view, tag).or(() -> changed(device, tag));
+            if (lie.isPresent()) {
+                alarms.raise("client " + view.name(), Alarms.FALSE_REPORT, lie.get());
+                return device.with(DeviceResult.FAILED, lie.get());
+            }
+            return matched(
+                    device.tagged(tag),
+                    line,
+                    lookup.physical(identifier(view, "WRITE", SettingsDevice.TAG_AND_SETTINGS)));
+        }
+    }
+
+    private static Identifier identifier(ClientResource client, String direction, String location) {
+        return new Identifier(
+                client.address(),
+                direction,
+                List.of(Identifier.positional(SettingsDevice.METHOD)),
+                location);
+    }
+
+    private static Optional<String> changed(Device device, String tag) {
+        return device.tag().isEmpty() || device.tag().equals(tag)
+                ? Optional.empty()
+                : Optional.of(
+                        "The device says that its tag is '"
+                                + tag
+                                + "', and has said another one in this job");
+    }
+
+    private Device matched(Device device, DeviceLine line, Identifier write) {
+        Optional<TagRule> rule = TagRule.choose(rules, device.tag());
+        if (rule.isEmpty()) {
+            return device.with(DeviceResult.NO_MATCH, "");
+        }
+        Carried carried = pieces.get(rule.get().reference());
+        SettingsPiece piece = carried.piece();
+        if (piece == null) {
+            return device.with(
+                    mayHaveThem(device) ? DeviceResult.UNKNOWN : DeviceResult.WAITING,
+                    carried.problem());
+        }
+        if (job.terms().dryRun()) {
+            return device.with(DeviceResult.WOULD_RESTORE, "");
+        }
+        GroupKey.Builder key = GroupKey.newBuilder().setOrder(order);
+        byte[] pads = Base64.getDecoder().decode(device.pads());
+        for (int at = 0; at < pads.length; at += GroupOrders.PAD_BYTES) {
+            key.addPads(ByteString.copyFrom(pads, at, GroupOrders.PAD_BYTES));
+        }
+        try {
+            WriteSettingsReply reply =
+                    line.write(
+                            WriteSettingsRequest.newBuilder()
+                                    .setIdentifier(write.toString())
+                                    .setPiece(piece)
+                                    .setGroup(key));
+            return device.with(
+                    reply.getChanged() ? DeviceResult.RESTORED : DeviceResult.UNCHANGED, "");
+        } catch (RemoteException.Unknown e) {
+            return device.with(DeviceResult.UNKNOWN, String.valueOf(e.getMessage()));
+        } catch (RemoteException e) {
+            return unanswered(device, e);
+        }
+    }
+
+    private Device unanswered(Device device, RemoteException e) {
+        String why = String.valueOf(e.getMessage());
+        return e instanceof RemoteException.Refused
+                ? device.with(DeviceResult.FAILED, why)
+                : device.with(
+                        mayHaveThem(device) ? DeviceResult.UNKNOWN : DeviceResult.SILENT, why);
+    }
+
+    /** Whether an answer was lost: on its way, or with a leader that had not written it into the record. */
+    private boolean mayHaveThem(Device device) {
+        return device.result() == DeviceResult.UNKNOWN
+                || (!job.terms().dryRun() && job.course().leaders() > 1);
+    }
+}

@@ -1,0 +1,63 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.node.api.GroupRestoreApi.GroupPlan;
+import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
+import io.holdfast.node.api.GroupRestoreApi.GroupStart;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Saved;
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.annotation.Body;
+import io.micronaut.http.annotation.Controller;
+import io.micronaut.http.annotation.Get;
+import io.micronaut.http.annotation.Post;
+import io.micronaut.scheduling.TaskExecutors;
+import io.micronaut.scheduling.annotation.ExecuteOn;
+import java.util.List;
+import java.util.UUID;
+
+/** The settings of reference devices, restored to a whole group. */
+@Controller("/api/v1/group-restores")
+@ExecuteOn(TaskExecutors.BLOCKING)
+class GroupRestoresController {
+    private final NodeApi api;
+
+    GroupRestoresController(NodeApi api) {
+        this.api = api;
+    }
+
+    /** Writes a job into the record; no device is asked yet. */
+    @Post
+    Saved<GroupRestore> prepare(HttpRequest<?> request, @Body GroupPlan body) {
+        Calls.required("id", body.id());
+        Calls.required("referenceGroup", body.referenceGroup());
+        Calls.required("to", body.to());
+        return Calls.as(request, () -> api.prepareGroupRestore(body));
+    }
+
+    /** Starts a job that the caller has prepared. */
+    @Post("/start")
+    Saved<GroupRestore> start(HttpRequest<?> request, @Body GroupStart body) {
+        Calls.required("id", body.id());
+        return Calls.as(request, () -> api.startGroupRestore(body));
+    }
+
+    /** Asks no more devices. */
+    @Post("/{id}/cancel")
+    Saved<GroupRestore> cancel(HttpRequest<?> request, String id) {
+        UUID job = Calls.uuid("group restore", id);
+        return Calls.as(request, () -> api.cancelGroupRestore(job));
+    }
+
+    /** Jobs, newest first, without their devices. */
+    @Get
+    List<GroupRestore> list(HttpRequest<?> request) {
+        return Calls.as(request, api::groupRestores);
+    }
+
+    /** One job, with the result of each device. */
+    @Get("/{id}")
+    GroupRestore one(HttpRequest<?> request, String id) {
+        UUID job = Calls.uuid("group restore", id);
+        return Calls.as(request, () -> api.groupRestore(job));
+    }
+}

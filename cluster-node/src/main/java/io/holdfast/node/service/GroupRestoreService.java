@@ -1,0 +1,150 @@
+package io.holdfast.node.service;
+
+import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.GroupRestoreApi;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.jobs.GroupJob;
+import io.holdfast.node.jobs.GroupPlanner;
+import io.holdfast.node.record.ClusterLog;
+import io.holdfast.node.record.Peers;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.CatalogRecord;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Writes group restores into the record, and shows them. The leader's {@code GroupRestorer} runs them. Thread-safe. */
+public final class GroupRestoreService implements GroupRestoreApi {
+    private static final String LIST = "See: holdfast group restores";
+    private static final int TRIES = 3;
+
+    private final Serving serving;
+    private final ClusterLog log;
+    private final Peers peers;
+    private final InstantSource clock;
+
+    /** A part of the node's API. */
+    public GroupRestoreService(Serving serving, ClusterLog log, Peers peers, InstantSource clock) {
+        this.serving = serving;
+        this.log = log;
+        this.peers = peers;
+        this.clock = clock;
+    }
+
+    // No ack policy stands in the way of these, as of no other restore: they may follow a disaster.
+
+    @Override
+    public Saved<GroupRestore> prepareGroupRestore(GroupPlan plan) {
+        return serving.saveAnyway(leader -> leader.prepareGroupRestore(plan), () -> prepare(plan));
+    }
+
+    private synchronized GroupRestore prepare(GroupPlan plan) {
+        Optional<GroupJob> known = GroupJob.find(log.state(), plan.id());
+        known.ifPresent(GroupRestoreService::requireOwn);
+        // A job that is whole stays as it is: a second person may be reading it.
+        if (known.filter(job -> job.isWhole(log.state()) || job.state() != GroupState.PREPARED)
+                .isEmpty()) {
+            RecordView lookup = RecordView.in(log.state());
+            GroupPlanner.prepare(
+                            plan, lookup, piece -> row(lookup, piece), caller(), clock.instant())
+                    .forEach(log::submit);
+        }
+        return job(plan.id()).view(log.state(), false);
+    }
+
+    private CatalogRecord row(RecordView lookup, UUID piece) {
+        try {
+            return peers.catalogRow(lookup, piece).record();
+        } catch (RemoteException e) {
+            throw PieceService.unavailable("The catalog did not answer for piece " + piece, e);
+        }
+    }
+
+    private static String caller() {
+        return Caller.current().orElseThrow().id();
+    }
+
+    private static void requireOwn(GroupJob job) {
+        if (!job.terms().by().equals(caller())) {
+            throw ApiException.forbidden(
+                    "Refused: group restore " + job.id() + " is that of " + job.terms().by(),
+                    "Make one of your own");
+        }
+    }
+
+    @Override
+    public Saved<GroupRestore> startGroupRestore(GroupStart start) {
+        return serving.saveAnyway(
+                leader -> leader.startGroupRestore(start), () -> start(start.id()));
+    }
+
+    private synchronized GroupRestore start(UUID id) {
+        GroupJob job = job(id);
+        requireOwn(job);
+        if (!job.isWhole(log.state())
+                || job.state() == GroupState.CANCELLING
+                || job.state() == GroupState.CANCELLED) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "Refused: group restore "
+                            + id
+                            + " was cancelled, has lapsed, or was not prepared to its end",
+                    "Give the command again");
+        }
+        if (job.state() == GroupState.PREPARED) {
+            log.submit(job.write(GroupState.RUNNING));
+        }
+        return job(id).view(log.state(), false);
+    }
+
+    @Override
+    public Saved<GroupRestore> cancelGroupRestore(UUID id) {
+        return serving.saveAnyway(leader -> leader.cancelGroupRestore(id), () -> cancel(id));
+    }
+
+    private synchronized GroupRestore cancel(UUID id) {
+        for (int tries = 1; ; tries++) {
+            GroupJob job = job(id);
+            if (job.state() != GroupState.PREPARED && job.state() != GroupState.RUNNING) {
+                return job.view(log.state(), false);
+            }
+            try {
+                log.submit(job.write(GroupState.CANCELLING));
+            } catch (ApiException e) {
+                // Refused where the job was taken up, or has ended, in the same moment.
+                if (e.kind() != ApiException.Kind.REFUSED || tries >= TRIES) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    @Override
+    public List<GroupRestore> groupRestores() {
+        ClusterState state = log.state();
+        return GroupJob.all(state).stream().map(job -> job.view(state, false)).toList();
+    }
+
+    @Override
+    public GroupRestore groupRestore(UUID id) {
+        ClusterState state = log.state();
+        return job(state, id).view(state, true);
+    }
+
+    private GroupJob job(UUID id) {
+        return job(log.state(), id);
+    }
+
+    private static GroupJob job(ClusterState state, UUID id) {
+        return GroupJob.find(state, id)
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.NOT_FOUND,
+                                "There is no group restore " + id,
+                                LIST));
+    }
+}

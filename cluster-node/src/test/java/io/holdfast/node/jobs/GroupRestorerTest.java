@@ -1,0 +1,298 @@
+package io.holdfast.node.jobs;
+
+import static io.holdfast.node.api.GroupRestoreApi.DeviceResult.FAILED;
+import static io.holdfast.node.api.GroupRestoreApi.DeviceResult.NO_MATCH;
+import static io.holdfast.node.api.GroupRestoreApi.DeviceResult.RESTORED;
+import static io.holdfast.node.api.GroupRestoreApi.DeviceResult.SILENT;
+import static io.holdfast.node.api.GroupRestoreApi.DeviceResult.SKIPPED;
+import static io.holdfast.node.api.GroupRestoreApi.DeviceResult.UNCHANGED;
+import static io.holdfast.node.api.GroupRestoreApi.DeviceResult.UNKNOWN;
+import static io.holdfast.node.api.GroupRestoreApi.DeviceResult.WAITING;
+import static io.holdfast.node.api.GroupRestoreApi.DeviceResult.WOULD_RESTORE;
+import static io.holdfast.node.jobs.Estate.FACTORY;
+import static io.holdfast.node.jobs.Estate.NORTH;
+import static io.holdfast.node.jobs.Estate.SOUTH;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.holdfast.agent.proto.v1.SettingsPiece;
+import io.holdfast.node.api.GroupRestoreApi.GroupDevice;
+import io.holdfast.node.api.GroupRestoreApi.GroupPlan;
+import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
+import io.holdfast.node.api.GroupRestoreApi.GroupRule;
+import io.holdfast.node.api.GroupRestoreApi.GroupState;
+import io.holdfast.node.client.ApiJson;
+import io.holdfast.node.jobs.Estate.House;
+import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.rest.Allowance;
+import io.holdfast.standard.Deed;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class GroupRestorerTest {
+    private final Estate estate = new Estate(TestCluster.create());
+
+    GroupRestorerTest() throws Exception {}
+
+    private GroupRestore run(boolean dryRun) {
+        return estate.finish(estate.leader(), estate.start(estate.plan(dryRun)));
+    }
+
+    @Test
+    @Tag("slow")
+    void fiveThousandDevicesWithALiarAndTheLossOfTheSiteInTheMiddle() {
+        for (int i = 0; i < 5_000; i++) {
+            estate.house(i % 100 == 99 ? "Other Inc. door lock" : i % 2 == 0 ? NORTH : SOUTH)
+                            .silent =
+                    i % 50 == 7 ? 3 : 0;
+        }
+        House liar = estate.houses.get(10);
+        estate.cluster.set(liar.id, Map.of("tag", NORTH));
+        liar.tag = SOUTH;
+        estate.houses.get(4_000).silent = Integer.MAX_VALUE;
+        GroupPlan plan = estate.plan(false);
+        assertThat(ApiJson.print(plan).length()).isLessThan(Allowance.LARGEST / 2);
+        UUID job = estate.start(plan);
+
+        // The site is lost when 2,000 devices were called; its last entries do not reach the other
+        // site.
+        TestCluster local = estate.cluster;
+        AtomicInteger dialled = new AtomicInteger();
+        AtomicReference<TestCluster> dr = new AtomicReference<>();
+        estate.commands = () -> dialled.get() < 2_000;
+        estate.atDial = dialled::incrementAndGet;
+        estate.beforeEntry =
+                () -> {
+                    if (dialled.get() >= 2_000 && dr.get() == null) {
+                        dr.set(local.failover(new Epoch(2, Site.DR)));
+                    }
+                };
+        estate.leader().run();
+        estate.cluster = dr.get();
+        estate.commands = () -> true;
+        assertThat(estate.writes.get())
+                .isBetween(1_900, 2_000 + GroupRestorer.AT_ONCE)
+                .isGreaterThan(estate.view(job).counts().getOrDefault(RESTORED, 0));
+        estate.now = estate.now.plus(Duration.ofHours(5));
+
+        GroupRestore ended = estate.finish(estate.leader(), job);
+
+        assertThat(ended.state()).isEqualTo(GroupState.INCOMPLETE);
+        assertThat(ended.counts())
+                .isEqualTo(Map.of(RESTORED, 4_948, NO_MATCH, 50, FAILED, 1, UNKNOWN, 1));
+        for (int i = 0; i < 5_000; i++) {
+            House house = estate.houses.get(i);
+            GroupDevice shown = ended.devices().get(i);
+            boolean restored = shown.result() == RESTORED;
+            assertThat(List.of(house.name, house.plan, house.written))
+                    .isEqualTo(
+                            List.of(
+                                    shown.name(),
+                                    !restored ? FACTORY : i % 2 == 0 ? "north" : "south",
+                                    restored ? 1 : 0));
+        }
+        assertThat(liar.seen).isEmpty();
+        assertThat(estate.alarms).containsOnly("client " + liar.name + " false-report");
+        assertThat(estate.cluster.handOver("l1", local).state().reports().getFirst().resources())
+                .as("to reconcile")
+                .isEmpty();
+        assertThat(estate.state().resources(Resource.Type.GROUP_RESTORE).toString().length())
+                .isLessThan(300_000);
+    }
+
+    @Test
+    void eachDeviceGetsTheSettingsOfItsTagAndAResultOfItsOwn() {
+        estate.house(NORTH);
+        estate.house(SOUTH).plan = "south";
+        estate.house("Other");
+        estate.house(SOUTH).silent = 2;
+        estate.house(NORTH).lost = 1;
+        estate.house(NORTH).silent = Integer.MAX_VALUE;
+        House gone = estate.house(SOUTH);
+        gone.lost = 1;
+        gone.afterTag = () -> gone.silent = Integer.MAX_VALUE;
+        estate.cluster.set(TestCluster.NONCRIT, Map.of("group", "New houses"));
+
+        GroupRestore job = run(false);
+
+        assertThat(job.devices())
+                .extracting(GroupDevice::result)
+                .containsExactly(
+                        RESTORED, UNCHANGED, NO_MATCH, RESTORED, RESTORED, SILENT, UNKNOWN,
+                        SKIPPED);
+        assertThat(job.devices()).extracting(GroupDevice::tries).startsWith(1, 1, 1, 3, 2);
+        assertThat(job.devices().get(5).tries()).as("in ten minutes").isBetween(10, 20);
+        assertThat(estate.houses)
+                .extracting(h -> h.plan)
+                .containsExactly("north", "south", FACTORY, "south", "north", FACTORY, "south");
+        assertThat(estate.houses).extracting(h -> h.written).containsExactly(1, 0, 0, 1, 1, 0, 1);
+        assertThat(estate.houses.get(2).seen).isEmpty();
+        assertThat(estate.deeds)
+                .singleElement()
+                .extracting(Deed::detail)
+                .asString()
+                .contains("INCOMPLETE: 3 RESTORED, 1 UNCHANGED");
+        GroupJob kept = GroupJob.find(estate.state(), job.id()).orElseThrow();
+        assertThat(kept.terms().order()).isEmpty();
+        assertThat(kept.devices(estate.state())).extracting(GroupJob.Device::pads).containsOnly("");
+    }
+
+    @Test
+    void aDryRunSendsNoSettings() {
+        House house = estate.house(SOUTH);
+
+        GroupRestore job = run(true);
+
+        assertThat(job.state()).isEqualTo(GroupState.COMPLETE);
+        assertThat(job.devices())
+                .containsExactly(
+                        new GroupDevice(
+                                house.id, house.name, WOULD_RESTORE, SOUTH, "south", 1, ""));
+        assertThat(house.seen).isEmpty();
+    }
+
+    @Test
+    void aLiarGetsOneKindAtMostAndHarmsNobodyElse() {
+        House greedy = estate.house(NORTH);
+        greedy.lost = 1;
+
+        estate.house("\u001b[2J" + SOUTH);
+        estate.house(SOUTH.repeat(100));
+        House turning = estate.house(NORTH);
+        turning.afterTag = () -> turning.tag = SOUTH;
+        estate.house(SOUTH);
+        UUID id = estate.start(estate.plan(false));
+        GroupRestorer leader = estate.leader();
+        leader.run();
+        greedy.tag = SOUTH;
+
+        GroupRestore job = estate.finish(leader, id);
+
+        assertThat(job.devices())
+                .extracting(GroupDevice::result)
+                .containsExactly(FAILED, FAILED, FAILED, FAILED, RESTORED);
+        assertThat(greedy.seen).hasSize(1);
+        assertThat(turning.plan).isEqualTo(FACTORY);
+        assertThat(job.toString()).doesNotContain("\u001b").hasSizeLessThan(3_000);
+        assertThat(estate.alarms).hasSize(3).allMatch(alarm -> alarm.endsWith("false-report"));
+    }
+
+    @Test
+    void aBackupThatCannotBeReadIsWaitedForAndThenNamed() {
+        estate.house(NORTH);
+        estate.house(SOUTH);
+        List<UUID> pieces = List.copyOf(estate.rows.keySet());
+        SettingsPiece north = estate.stored.get(pieces.getFirst());
+        estate.stored.clear();
+        UUID id = estate.start(estate.plan(false));
+        GroupRestorer leader = estate.leader();
+        leader.run();
+        assertThat(estate.view(id).counts()).isEqualTo(Map.of(WAITING, 2));
+        estate.stored.put(pieces.getFirst(), north);
+
+        GroupRestore job = estate.finish(leader, id);
+
+        assertThat(job.devices()).extracting(GroupDevice::result).containsExactly(RESTORED, FAILED);
+        assertThat(job.devices().getLast().message())
+                .contains("The backup of south cannot be read");
+    }
+
+    @Test
+    void whatIsNotStartedOrCancelledAsksNobody() {
+        House house = estate.house(NORTH);
+        UUID lapsing = estate.prepare(estate.plan(false));
+        UUID cancelled = estate.start(estate.plan(false));
+        estate.set(cancelled, GroupState.CANCELLING);
+
+        estate.leader().run();
+        assertThat(estate.view(lapsing).state()).isEqualTo(GroupState.PREPARED);
+        estate.now = estate.now.plus(Duration.ofDays(8));
+        estate.leader().run();
+
+        for (UUID job : List.of(lapsing, cancelled)) {
+            assertThat(estate.view(job).state()).isEqualTo(GroupState.CANCELLED);
+            assertThat(estate.view(job).counts()).isEqualTo(Map.of(SKIPPED, 1));
+        }
+        assertThat(house.seen).isEmpty();
+    }
+
+    @Test
+    void theRecordKeepsFewJobs() {
+        estate.house(NORTH);
+        UUID real = run(false).id();
+        for (int i = 0; i < GroupRestorer.KEPT + 3; i++) {
+            run(true);
+        }
+        assertThat(GroupJob.all(estate.state()))
+                .hasSize(GroupRestorer.KEPT + 1)
+                .extracting(GroupJob::id)
+                .endsWith(real);
+        assertThat(estate.state().resources(Resource.Type.GROUP_RESTORE))
+                .hasSize(2 * (GroupRestorer.KEPT + 1));
+
+        for (int i = 0; i < GroupPlanner.MOST_OPEN; i++) {
+            estate.prepare(estate.plan(true));
+        }
+        assertThatThrownBy(() -> estate.prepare(estate.plan(true)))
+                .hasMessageContaining("have not ended");
+    }
+
+    @Test
+    void aPlanMustSayWhatWasSignedAndFitTheRecord() {
+        estate.house(NORTH);
+        GroupPlan good = estate.plan(false);
+        List<GroupRule> everybody = List.of(new GroupRule("*", true, 0));
+
+        assertThatThrownBy(() ->
+                        estate.prepare(
+                                with(
+                                        good,
+                                        good.referenceGroup(),
+                                        good.pieces(),
+                                        everybody,
+                                        good.keys())))
+                .hasMessageContaining("the signed order says something else");
+        assertThatThrownBy(() ->
+                        estate.prepare(
+                                with(
+                                        good,
+                                        good.referenceGroup(),
+                                        good.pieces().reversed(),
+                                        good.rules(),
+                                        good.keys())))
+                .hasMessageContaining("the signed order says something else");
+        assertThatThrownBy(() ->
+                        estate.prepare(
+                                with(good, "daily", good.pieces(), good.rules(), good.keys())))
+                .hasMessageContaining("no backup of a device of group 'daily'");
+        assertThatThrownBy(() ->
+                        estate.prepare(
+                                with(
+                                        good,
+                                        good.referenceGroup(),
+                                        good.pieces(),
+                                        good.rules(),
+                                        List.of("AAAA"))))
+                .hasMessageContaining("a key has 3 bytes");
+        assertThat(GroupJob.all(estate.state())).isEmpty();
+    }
+
+    private static GroupPlan with(
+            GroupPlan plan,
+            String from,
+            List<UUID> pieces,
+            List<GroupRule> rules,
+            List<String> keys) {
+        return new GroupPlan(
+                plan.id(), from, plan.to(), pieces, rules, plan.retrySeconds(), plan.order(), keys);
+    }
+}

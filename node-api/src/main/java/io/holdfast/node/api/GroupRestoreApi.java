@@ -1,0 +1,198 @@
+package io.holdfast.node.api;
+
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import io.holdfast.standard.TagRule;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restores the settings of reference devices to a whole group, as one job: a part of {@link NodeApi}. The job stands in
+ * the record, so the next leader goes on with it, also at the other site.
+ */
+public interface GroupRestoreApi {
+    /** Writes the job into the record, PREPARED. No device is asked yet. Repeating it with the same id is harmless. */
+    @Route(value = "POST /group-restores", patience = Route.Patience.LONG)
+    Saved<GroupRestore> prepareGroupRestore(GroupPlan plan);
+
+    /** Starts what the caller has prepared. Where four eyes are on, all but a dry run waits for a second person. */
+    @Route("POST /group-restores/start")
+    Saved<GroupRestore> startGroupRestore(GroupStart start);
+
+    /** Asks no more devices. Those that have the new settings keep them. */
+    @Route("POST /group-restores/{id}/cancel")
+    Saved<GroupRestore> cancelGroupRestore(UUID id);
+
+    /** Those that the record has, newest first, without their devices. */
+    @Route("GET /group-restores")
+    List<GroupRestore> groupRestores();
+
+    /** One, with the result of each device. */
+    @Route("GET /group-restores/{id}")
+    GroupRestore groupRestore(UUID id);
+
+    /**
+     * What is to be done.
+     *
+     * @param id of the job, UUIDv7
+     * @param referenceGroup name of the group whose backups are restored
+     * @param to name of the group whose devices get them
+     * @param pieces one backup of each reference device
+     * @param rules the first one that fits a device's tag names its backup, by its place in {@code pieces}
+     * @param retrySeconds how long devices that do not answer are tried again
+     * @param order what the operator has signed, a {@code GroupOrder} of {@code settings.proto} in base64; absent for
+     *     a dry run
+     * @param keys for each device its client's id, 16 bytes, and then its pads; in base64
+     */
+    record GroupPlan(
+            UUID id,
+            String referenceGroup,
+            String to,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) List<UUID> pieces,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) List<GroupRule> rules,
+            long retrySeconds,
+            @Nullable String order,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> keys) {
+        /** How many clients the group may have. */
+        public static final int MOST_DEVICES = 10_000;
+
+        /** Copies the lists. */
+        public GroupPlan {
+            pieces = List.copyOf(pieces);
+            rules = List.copyOf(rules);
+            keys = List.copyOf(keys);
+        }
+    }
+
+    /** A {@link TagRule}, as it was sent. */
+    record GroupRule(String tag, boolean pattern, int reference) {
+        /** The same fields. */
+        public static GroupRule of(TagRule rule) {
+            return new GroupRule(rule.tag(), rule.pattern(), rule.reference());
+        }
+
+        /** The rule. @throws io.holdfast.standard.FormatException when it is none */
+        public TagRule checked() {
+            return new TagRule(Objects.toString(tag, ""), pattern, reference);
+        }
+    }
+
+    /** @param reason why, for the audit and for the second person */
+    record GroupStart(UUID id, @Nullable String reason) {}
+
+    /** A backup whose settings are restored. */
+    record ReferenceBackup(UUID piece, String client, String tag, Moment backupTime) {}
+
+    /** How far a group restore has come. */
+    enum GroupState {
+        /** Not started yet; perhaps it waits for a second person. */
+        PREPARED,
+        RUNNING,
+        /** Calls that are under way are waited for. */
+        CANCELLING,
+        /** Every device has its settings; in a dry run, would get them. */
+        COMPLETE,
+        /** Ended, and some device has not. */
+        INCOMPLETE,
+        CANCELLED;
+
+        /** Whether nothing more happens. */
+        public boolean hasEnded() {
+            return this == COMPLETE || this == INCOMPLETE || this == CANCELLED;
+        }
+    }
+
+    /** What has become of one device. */
+    enum DeviceResult {
+        /** It has taken the settings. */
+        RESTORED,
+        /** It had them already. */
+        UNCHANGED,
+        /** In a dry run: a rule fits its tag. */
+        WOULD_RESTORE,
+        /** No rule fits its tag; it was sent nothing. */
+        NO_MATCH,
+        /** It has refused, or was refused; the message says why. */
+        FAILED,
+        /** It does not answer, and was sent nothing. */
+        SILENT,
+        /** It does not answer, and may have taken the settings. */
+        UNKNOWN,
+        /** It was not asked; the message says why. */
+        SKIPPED,
+        /** Its turn has not come yet. */
+        WAITING;
+
+        /** Whether the device is as it was meant to be. */
+        public boolean isGood() {
+            return this == RESTORED || this == UNCHANGED || this == WOULD_RESTORE;
+        }
+
+        /** Whether a running job tries the device again. */
+        public boolean isOpen() {
+            return this == SILENT || this == UNKNOWN || this == WAITING;
+        }
+    }
+
+    /**
+     * One device of a group restore.
+     *
+     * @param tag what it has said of itself; empty before that
+     * @param reference name of the reference device whose settings fit that; else empty
+     */
+    record GroupDevice(
+            UUID client,
+            String name,
+            DeviceResult result,
+            String tag,
+            String reference,
+            int tries,
+            String message) {}
+
+    /**
+     * A group restore.
+     *
+     * @param by who has prepared it
+     * @param counts how many devices have each result
+     * @param devices empty in a list of jobs
+     */
+    record GroupRestore(
+            UUID id,
+            GroupState state,
+            boolean dryRun,
+            String referenceGroup,
+            String to,
+            String by,
+            Moment prepared,
+            @Nullable Moment ended,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) List<ReferenceBackup> references,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) List<GroupRule> rules,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) Map<DeviceResult, Integer> counts,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) List<GroupDevice> devices) {
+        /** Copies the lists, and sorts the counts. */
+        public GroupRestore {
+            references = List.copyOf(references);
+            rules = List.copyOf(rules);
+            counts = Collections.unmodifiableSortedMap(new TreeMap<>(counts));
+            devices = List.copyOf(devices);
+        }
+
+        /** How many devices it has. */
+        public int size() {
+            return counts.values().stream().mapToInt(Integer::intValue).sum();
+        }
+
+        /** {@code 4998 RESTORED, 2 SILENT}. */
+        public String summary() {
+            return counts.entrySet().stream()
+                    .map(count -> count.getValue() + " " + count.getKey())
+                    .collect(Collectors.joining(", "));
+        }
+    }
+}
