@@ -111,9 +111,14 @@ public final class ClusterState {
         return s.resources.named(type, name);
     }
 
-    /** All resources of a type, by name: the very same list for as long as no resource changes. */
+    /** All resources of a type, by name: the very same list for as long as none of them changes. */
     public List<VersionedResource> resources(Resource.Type type) {
         return s.resources.ofType(type);
+    }
+
+    /** The resources of a type whose names begin so, by name. Looks at no others. */
+    public List<VersionedResource> resources(Resource.Type type, String start) {
+        return s.resources.find(type, start);
     }
 
     /** What the resolver knows: made when it is first asked for, kept while no address changes. */

@@ -380,6 +380,7 @@ final class Codec {
                 .setBytesNew(t.bytesNew())
                 .setBytesStored(t.bytesStored())
                 .setWarnings(t.warnings())
+                .setAsideMillis(t.asideMillis())
                 .build();
     }
 
@@ -391,7 +392,8 @@ final class Codec {
                 p.getBytesRead(),
                 p.getBytesNew(),
                 p.getBytesStored(),
-                p.getWarnings());
+                p.getWarnings(),
+                p.getAsideMillis());
     }
 
     static io.holdfast.replication.proto.cluster.v1.StorePosition position(StorePosition s) {

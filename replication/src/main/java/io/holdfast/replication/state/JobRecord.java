@@ -69,6 +69,11 @@ public record JobRecord(
         return job.id();
     }
 
+    /** How long a job that has ended took to move its data. */
+    public long workMillis() {
+        return Math.max(0, (endedMicros - openedMicros) / 1000 - totals.asideMillis());
+    }
+
     /** Whether it made a piece that all sources of its client can be restored from, as far as is known. */
     public boolean isGoodBackup() {
         return state.isComplete()

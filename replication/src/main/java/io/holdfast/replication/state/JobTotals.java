@@ -10,6 +10,7 @@ package io.holdfast.replication.state;
  * @param bytesNew of those, in chunks that the storage lacked, before compression
  * @param bytesStored the same, as sealed frames
  * @param warnings files that vanished or could not be read
+ * @param asideMillis of a restore test: how long it took to compare the files, and to run its program
  */
 public record JobTotals(
         long files,
@@ -18,7 +19,20 @@ public record JobTotals(
         long bytesRead,
         long bytesNew,
         long bytesStored,
-        long warnings) {
+        long warnings,
+        long asideMillis) {
+    /** Of a job that did nothing but move data. */
+    public JobTotals(
+            long files,
+            long filesUnchanged,
+            long sourceBytes,
+            long bytesRead,
+            long bytesNew,
+            long bytesStored,
+            long warnings) {
+        this(files, filesUnchanged, sourceBytes, bytesRead, bytesNew, bytesStored, warnings, 0);
+    }
+
     /** Nothing moved. */
     public static final JobTotals NONE = new JobTotals(0, 0, 0, 0, 0, 0, 0);
 }

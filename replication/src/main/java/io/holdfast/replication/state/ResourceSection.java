@@ -35,12 +35,9 @@ final class ResourceSection extends Section {
     List<Fork> forks = List.of();
 
     private Addresses addresses = new Addresses();
-    private volatile @Nullable Lists lists;
 
-    /** The resources of one map, of those types that were asked for. */
-    private record Lists(
-            PersistentMap<UUID, VersionedResource> of,
-            Map<Resource.Type, List<VersionedResource>> byType) {}
+    /** The resources of each type that was asked for. States share it while no resource changes. */
+    private Map<Resource.Type, List<VersionedResource>> lists = new ConcurrentHashMap<>();
 
     /** The resolver's table of all states that have the same addresses. */
     private static final class Addresses {
@@ -68,6 +65,14 @@ final class ResourceSection extends Section {
         super(all);
     }
 
+    /** Begins with the resources that were read from bytes. */
+    void begin(
+            PersistentMap<UUID, VersionedResource> resources, PersistentMap<String, UUID> named) {
+        byId = resources;
+        names = named;
+        lists = new ConcurrentHashMap<>();
+    }
+
     /** What names are kept by. */
     static String key(Resource.Type type, String name) {
         return type.name() + '\u0000' + name;
@@ -77,20 +82,15 @@ final class ResourceSection extends Section {
         return names.get(key(type, name)).flatMap(byId::get);
     }
 
-    /** By name. Made when they are first asked for, and kept while no resource changes. */
-    @SuppressWarnings("ReferenceEquality") // a map that has changed is another one
+    /** By name. Made when they are first asked for, and kept while no resource of that type changes. */
     List<VersionedResource> ofType(Resource.Type type) {
-        Lists known = lists;
-        if (known == null || known.of() != byId) {
-            known = new Lists(byId, new ConcurrentHashMap<>());
-            lists = known;
-        }
-        return known.byType().computeIfAbsent(type, this::find);
+        return lists.computeIfAbsent(type, _ -> find(type, ""));
     }
 
-    private List<VersionedResource> find(Resource.Type type) {
+    /** Those of a type whose names begin so, by name. */
+    List<VersionedResource> find(Resource.Type type, String start) {
         List<VersionedResource> found = new ArrayList<>();
-        String prefix = key(type, "");
+        String prefix = key(type, start);
         var named = names.from(prefix);
         while (named.hasNext()) {
             var next = named.next();
@@ -220,7 +220,7 @@ final class ResourceSection extends Section {
         }
         renamed.ifPresent(o -> names = names.without(key(o.type(), o.name())));
         names = names.with(named, resource.id());
-        addressesChange(resource.type());
+        changes(resource.type());
         keepBase(resource.id(), old);
         long ruled =
                 old.filter(o -> References.rulesOtherwise(o.resource(), resource)).isPresent()
@@ -258,7 +258,7 @@ final class ResourceSection extends Section {
             return stays.get();
         }
         names = names.without(key(resource.type(), resource.name()));
-        addressesChange(resource.type());
+        changes(resource.type());
         keepBase(c.id(), old);
         byId = byId.without(c.id());
         replanned = replanned.without(c.id());
@@ -301,7 +301,10 @@ final class ResourceSection extends Section {
                 "Enrol anew whom it names; see: holdfast client enrol --help.");
     }
 
-    private void addressesChange(Resource.Type written) {
+    /** Forgets what was made of the resources of a type. */
+    private void changes(Resource.Type written) {
+        lists = new ConcurrentHashMap<>(lists);
+        lists.remove(written);
         if (Addresses.TYPES.contains(written)) {
             addresses = new Addresses();
         }

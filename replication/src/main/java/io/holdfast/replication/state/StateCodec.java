@@ -168,8 +168,7 @@ final class StateCodec {
                 default -> rest.mergeFieldFrom(tag, in);
             }
         }
-        s.resources.byId = PersistentMap.copyOf(resources);
-        s.resources.names = PersistentMap.copyOf(names);
+        s.resources.begin(PersistentMap.copyOf(resources), PersistentMap.copyOf(names));
         s.jobs.begin(jobs);
         s.journal.operations = PersistentMap.copyOf(operations);
         s.journal.operationOrder = PersistentMap.copyOf(order);
