@@ -7,12 +7,14 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>owner-portal</artifactId>
-  <description>The data owners' portal: a web server that asks the cluster as whoever is signed in</description>
+  <description>The data owners' portal: a web server that asks the cluster as whoever is signed in, and keeps statistics</description>
 
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>node-api</artifactId></dependency>
-    <!-- For what its pages share with the console's, and for its libraries: the portal brings none of its own. -->
+    <!-- For the page kit that LayeringTest names, and for its libraries: the portal brings none that a node lacks. -->
     <dependency><groupId>io.holdfast</groupId><artifactId>cluster-node</artifactId></dependency>
+    <dependency><groupId>io.micronaut.data</groupId><artifactId>micronaut-data-jdbc</artifactId></dependency>
+    <dependency><groupId>org.flywaydb</groupId><artifactId>flyway-core</artifactId></dependency>
   </dependencies>
 
   <build>
@@ -39,7 +41,6 @@
                     <include>kit/csrf.jte</include>
                     <include>kit/i.jte</include>
                     <include>kit/icons.jte</include>
-                    <include>kit/time.jte</include>
                     <include>kit/tone.jte</include>
                     <include>people/choose.jte</include>
                     <include>people/scan.jte</include>
@@ -71,6 +72,7 @@
         <configuration>
           <annotationProcessorPaths combine.children="append">
             <path><groupId>io.micronaut</groupId><artifactId>micronaut-inject-java</artifactId><version>${micronaut.core.version}</version></path>
+            <path><groupId>io.micronaut.data</groupId><artifactId>micronaut-data-processor</artifactId></path>
           </annotationProcessorPaths>
         </configuration>
       </plugin>

@@ -9,5 +9,6 @@
     <form class="row" method="post" action="/logout">@template.kit.csrf(stay)<button class="btn">Sign out</button></form>
   </div>
   @template.people.wrong(model.error())
-  @template.people.secrets(stay, stay.self().name(), stay.self().way(), stay.self().spares())
+  @if(stay.self().way().hasPassword())@template.people.secrets(stay, stay.self().name(), stay.self().way(), stay.self().spares())
+  @else<p>You sign in at your company's provider, and have no password here.</p>@endif
 `)

@@ -7,7 +7,7 @@
 !{var job = model.job(); var row = model.row(); boolean runs = JobWords.runs(row);}
 @template.page(stay = stay, title = "Backup of " + job.clientName(), at = "data", live = runs ? "1" : row.outcome().equals("one-site") ? "3" : "8", content = @`
   <div class="narrow center stack">
-    <div><a class="crumb" href="/">My data /</a><h1>${JobWords.title(row)}</h1><p class="soft">Started @template.kit.time(stay, job.started()).</p></div>
+    <div><a class="crumb" href="/">My data /</a><h1>${JobWords.title(row)}</h1><p class="soft">Started @template.when(stay, job.started()).</p></div>
     @if(runs)
       @template.running(stay, row)
     @else

@@ -8,11 +8,13 @@
 @template.page(stay = stay, title = "Restore " + system.name(), at = "data", content = @`
   <div class="narrow center stack">
     <div><a class="crumb" href="/">My data /</a><h1>What do you want back of ${system.name()}?</h1></div>
-    <form class="row bottom" action="${at}">@template.points(model)<input type="hidden" name="path" value="${model.path()}"><button class="btn">Show</button></form>
+    <form class="row bottom" action="${at}">@template.points(stay, model)<input type="hidden" name="path" value="${model.path()}"><button class="btn">Show</button></form>
     <form class="stack" method="post" action="${at}">@template.kit.csrf(stay)
       <input type="hidden" name="point" value="${model.point().piece().toString()}"><input type="hidden" name="path" value="${model.path()}">
-      <p><b class="path">${model.path().isEmpty() ? root : Selection.join(root, model.path())}</b>, on ${Words.date(model.point().backupTime())}. @if(!model.path().isEmpty())<a href="${model.link(model.above())}">One folder up</a>@endif</p>
-      @if(model.entries().isEmpty())
+      <p><b class="path">${model.path().isEmpty() ? root : Selection.join(root, model.path())}</b>, on ${stay.date(model.point().backupTime())}. @if(!model.path().isEmpty())<a href="${model.link(model.above())}">One folder up</a>@endif</p>
+      @if(!model.unlisted().isEmpty())
+        <p class="notice warn">@template.kit.i("warn")<span>${model.unlisted()}</span></p>
+      @elseif(model.entries().isEmpty())
         <p class="soft">This folder was empty.</p>
       @else
         <ul class="tree">
@@ -21,17 +23,13 @@
             @if(entry.type().equals("directory"))
               <li><input type="checkbox" name="name" value="${entry.path()}" aria-label="All of ${name}"><a href="${model.link(entry.path())}">@template.kit.i("folder")<span class="path">${name.isBlank() ? "(only spaces)" : name}</span></a></li>
             @else
-              <li><input type="checkbox" name="name" value="${entry.path()}" id="${id}"><label for="${id}">@template.kit.i("file")<span class="path">${name}</span><span class="end">${Sizes.of(entry.size())}<span class="p2">, ${Words.date(Moment.of(entry.mtimeMicros()))}</span></span></label></li>
+              <li class="versioned"><input type="checkbox" name="name" value="${entry.path()}" id="${id}"><label for="${id}">@template.kit.i("file")<span class="path">${name}</span><span class="end">${Sizes.of(entry.size())}<span class="p2">, ${stay.date(Moment.of(entry.mtimeMicros()))}</span></span></label><a class="end" href="${model.versions(entry)}">Versions<span class="sr"> of ${name}</span></a></li>
             @endif
           @endfor
         </ul>
         <p class="note">Tick what you want on this page, or nothing for the whole folder. @if(model.entries().size() > RestorePages.ROWS)<a href="${model.link(model.path()) + "&skip=" + (model.skip() + RestorePages.ROWS)}">Next ${RestorePages.ROWS}</a>@endif</p>
       @endif
-      <fieldset class="stack tight"><legend>Where to</legend>
-        @if(system.testFolder() != null)<label class="choice"><input type="radio" name="where" value="copy" checked><span>A new folder</span><small>In ${system.testFolder()}. None of your files is touched.</small></label>@endif
-        <label class="choice"><input type="radio" name="where" value="missing" checked="${system.testFolder() == null}"><span>Where it was, only what is missing</span><small>Files that are there stay as they are.</small></label>
-        <label class="choice"><input type="radio" name="where" value="replace"><span>Where it was, over what is there</span><small>You see first what would be overwritten.</small></label>
-      </fieldset>
+      @template.where(stay, system, model.others())
       <div class="row"><button class="btn primary">Continue</button><a class="btn quiet" href="/">Not now</a></div>
     </form>
   </div>

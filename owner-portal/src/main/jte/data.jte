@@ -7,8 +7,17 @@
 @template.page(stay = stay, title = "My data", at = "data", live = model.jobs().values().stream().anyMatch(JobWords::runs) ? "2" : "8", content = @`
   <div class="head"><div><h1>${model.title()}</h1><p>${model.lead()}</p></div></div>
   <div class="stack">
+    @if(!model.handedOver().isEmpty())
+      <form class="notice asking" method="post" action="/handover" aria-label="Hand-over">@template.kit.csrf(stay)@template.kit.i("user")
+        <div class="stack tight">
+          <p><b>${model.handedOver().size() == 1 ? "Is this yours?" : "Are these yours?"}</b> From now on you are asked when something is wrong.</p>
+          <div class="row ticks">@for(var system : model.handedOver())<label class="row"><input type="checkbox" name="system" value="${system.id().toString()}" checked><span><b>${system.name()}</b>@if(system.handover().from() != null), from ${system.handover().from()}@endif</span></label>@endfor</div>
+          <div class="row"><button class="btn" name="answer" value="yes">Yes, mine</button><button class="btn" name="answer" value="no">No, not mine</button></div>
+        </div>
+      </form>
+    @endif
     @for(var card : model.shown())
-      !{var system = card.system(); var at = "/systems/" + system.id(); var standing = new Standing(system, stay.now()); var verdict = system.verdict();}
+      !{var system = card.system(); var at = "/systems/" + system.id(); var standing = stay.standing(system); var verdict = system.verdict();}
       <article class="card system" aria-label="${system.name()}">
         <div>
           <h2><a href="${at}">${system.name()}</a> @template.seal(standing)</h2>
@@ -20,12 +29,21 @@
             <p class="warn">@template.kit.i("warn") ${card.history().trouble()}.</p>
           @endif
           <p class="soft">
-            @if(card.plan() != null && card.plan().nextBackup() != null)Next backup @template.kit.time(stay, card.plan().nextBackup()).
+            @if(system.nextBackup() != null)Next backup @template.when(stay, system.nextBackup()).
             @elseif(system.retired())It is backed up no more.
-            @elseif(card.plan() != null && card.plan().idle() != null)No backup is planned: ${card.plan().idle()}.@endif
-            @if(verdict != null && verdict.flaw() == null)Tested by ${verdict.by()} on ${Words.date(verdict.judgement().test().began())}.@endif
-            <a href="${at}">Evidence</a>
+            @elseif(String.valueOf(system.idle()).startsWith("SUSPENDED"))Its backups wait until the main site is back.
+            @else No backup is planned.@endif
+            @if(verdict != null && verdict.flaw() == null)Tested by ${verdict.by()} on ${stay.date(verdict.judgement().test().began())}.@endif
+            <span class="links"><a href="${at}">Evidence</a> · <a href="${at}/messages">Messages</a></span>
           </p>
+          !{var said = system.message();}
+          @if(said != null && !said.ofOwner() && (verdict == null || verdict.at().micros() < said.at().micros()) && stay.now().minusSeconds(30 * 86_400).isBefore(Words.instant(said.at())))
+            <p class="soft path">${said.by()} of the backup team answered @template.when(stay, said.at()): <a href="${at}/messages">“${said.text()}”</a></p>
+          @endif
+          @if(system.handover() != null && system.handover().declinedBy() != null)
+            <form class="row" method="post" action="/handover">@template.kit.csrf(stay)<input type="hidden" name="system" value="${system.id().toString()}">
+              <span class="soft">${system.handover().declinedBy()} has told the backup team that it is not yours.</span><button class="btn quiet" name="answer" value="yes">It is mine after all</button></form>
+          @endif
           @for(var id : system.running())
             !{var job = model.jobs().get(id);}
             @if(JobWords.runs(job))<div class="run">@template.backups.progress(job)<span class="soft"><a href="/jobs/${id.toString()}">A ${job.kind()} is running</a>. ${JobWords.note(job)}.</span></div>@endif
@@ -45,5 +63,5 @@
     @endfor
   </div>
   @if(model.all().size() > model.skip() + MyData.CARDS)<p class="space2"><a class="btn" href="/?skip=${model.skip() + MyData.CARDS}">Next systems</a></p>@endif
-  @if(!model.all().isEmpty())<p class="note space2">Is one of your systems missing? Tell the backup team.</p>@endif
+  @if(!model.all().isEmpty())<p class="note space2">Is one of your systems missing? Tell the backup team. <a href="/settings">Choose what you are told of</a></p>@endif
 `)

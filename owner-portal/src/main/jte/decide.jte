@@ -9,15 +9,18 @@
     <form class="narrow center stack" method="post" action="/jobs/${test.job().toString()}/verdict">@template.kit.csrf(stay)
       <h1>${back ? system.name() + " is back. Is it good enough?" : "The test of " + system.name() + " has failed"}</h1>
       <ul class="steps">
-        <li>@template.kit.i("info")As it was on ${Words.date(test.point())}</li>
+        <li>@template.kit.i("info")As it was on ${stay.date(test.point())}</li>
         @if(back)
           <li><span class="good">@template.kit.i("check")</span>${Standing.amount(test)}</li>
-          <li><span class="good">@template.kit.i("check")</span>All that was read from the backup fits its hashes</li>
+          <li><span class="good">@template.kit.i("check")</span>Read back and compared by hash<span class="num">all the same</span></li>
+          @if(test.program() != null)<li><span class="good">@template.kit.i("check")</span>Started by ${test.program()}<span class="num">without an error</span></li>@endif
         @endif
         @if(!test.whole())<li><span class="warn">@template.kit.i("warn")</span>This backup does not have all of the system's data</li>@endif
       </ul>
       @template.hints(model.step().job())
-      <p>Look for yourself before you answer: on ${system.name()}, in <b class="path">${test.target()}</b>. That folder stays until somebody deletes it.</p>
+      @if(!model.said().isEmpty())<p class="notice">@template.kit.i("info")<span class="said"><b>${test.program()} says:</b> ${String.join("\n", model.said())}</span></p>@endif
+      @if(back)<p>Look for yourself before you answer: on ${model.step().job().clientName()}, in <b class="path">${test.target()}</b>. That folder goes with the next test.</p>
+      @else<p><a href="/systems/${system.id().toString()}/test">Fixed, test again</a>; or tell the backup team here.</p>@endif
       <div class="field"><label for="comment">Comment <small>(may stay empty)</small></label><textarea id="comment" name="comment" maxlength="${OwnerApi.Judgement.MOST_CHARS}"></textarea></div>
       <%-- Both answers look alike: the owner decides, not the design. --%>
       <div class="answer">
@@ -27,12 +30,13 @@
       <p class="note">Your answer is signed with your key, and cannot be changed.</p>
     </form>
   @else
-    !{var standing = new Standing(system, stay.now()); boolean counts = verdict.equals(system.verdict());}
+    !{var standing = stay.standing(system); boolean counts = system.verdict() != null && verdict.judgement().equals(system.verdict().judgement());}
     <div class="verdict narrow center ${counts && standing.tone().equals("good") ? "good" : ""}">
       @template.kit.i(verdict.judgement().satisfied() ? "seal" : "mail")
       <h1>${counts ? standing.title() : "This test has its verdict: " + Standing.said(verdict)}</h1>
       <p>${!counts ? "A later test counts now." : verdict.judgement().satisfied() ? "The verdict " + (standing.daysLeft() > 0 ? "is " : "") + standing.life() + "." : "The backup team is shown that, with your comment, until somebody is satisfied with a new test."}</p>
       <a class="btn" href="/systems/${system.id().toString()}">See the evidence</a>
+      @if(!verdict.judgement().satisfied())<a class="btn" href="/systems/${system.id().toString()}/messages">See what they answer</a>@endif
     </div>
   @endif
 `)

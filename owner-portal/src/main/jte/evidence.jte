@@ -4,7 +4,7 @@
 @import io.holdfast.node.console.backups.*
 @param Stay stay
 @param EvidencePages.Evidence model
-!{var system = model.system(); var standing = new Standing(system, stay.now()); var verdict = system.verdict(); var at = "/systems/" + system.id();}
+!{var system = model.system(); var standing = stay.standing(system); var verdict = system.verdict(); var at = "/systems/" + system.id();}
 @template.page(stay = stay, title = "Evidence for " + system.name(), at = "tests", content = @`
   <div class="filters"><span class="end row">
     <a class="btn" href="${at}/test">@template.kit.i("seal")Test a restore</a>
@@ -23,15 +23,15 @@
           <dt>Verdict</dt><dd><b>${Standing.said(verdict)}</b>, signed by ${verdict.by()} at ${Words.exact(verdict.at())}</dd>
           @if(!verdict.judgement().comment().isEmpty())<dt>Comment</dt><dd class="path">${verdict.judgement().comment()}</dd>@endif
           <dt>Backup</dt><dd class="path">${test.source()}, as it was at ${Words.exact(test.point())}${test.whole() ? "" : "; it does not have all of the system's data"}</dd>
-          <dt>Restored</dt><dd class="path">at ${Words.exact(test.began())}, into ${test.target()}</dd>
-          <dt>Result</dt><dd>${test.result().succeeded() ? Standing.amount(test) + ", " + Words.count(test.warnings(), "warning") : "the restore has failed"}</dd>
+          <dt>Restored</dt><dd class="path">at ${Words.exact(test.began())}, into ${test.target()}${test.system() == null ? "" : " on " + test.system()}</dd>
+          <dt>Result</dt><dd>${test.result().succeeded() ? Standing.amount(test) + ", " + Words.count(test.warnings(), "warning") : "the test has failed"}${test.compared() ? "; read back, and the same as the backup" : ""}${test.program() == null || !test.result().succeeded() ? "" : "; started by " + test.program()}</dd>
           <dt>Hash</dt><dd class="path"><code>${test.root()}</code></dd>
           <dt>Job</dt><dd class="path"><code>${test.job().toString()}</code></dd>
         </dl>
       </section>
     @endif
     @if(model.verdicts().size() > 1)
-      <section class="block" aria-labelledby="h-before"><header><h2 id="h-before">Earlier tests</h2></header>@template.verdicts(model.verdicts().subList(1, model.verdicts().size()))</section>
+      <section class="block" aria-labelledby="h-before"><header><h2 id="h-before">Earlier tests</h2></header>@template.verdicts(stay, model.verdicts().subList(1, model.verdicts().size()))</section>
     @endif
     <section class="block space" aria-labelledby="h-days"><header><h2 id="h-days">Backups</h2><a class="noprint" href="/report?system=${system.id().toString()}">Report</a></header>
       @template.backups.strip(model.history().strip())

@@ -4,8 +4,13 @@
 @param Stay stay
 @param SignInPages.Form model
 @template.door(stay = stay, title = "Sign in to see your data", action = "/login", error = model.error(), content = @`
+  !{String provider = stay.provider();}
+  @if(!provider.isEmpty())
+    <a class="btn primary" href="${Links.to("/login/sso", "back", stay.field("back"))}">@template.kit.i("seal")<span class="clip">Continue with ${provider}</span></a>
+    <p class="or"><span>or</span></p>
+  @endif
   <div class="field"><label for="name">Name</label><input id="name" name="name" value="${stay.field("name")}" autocomplete="username" autocapitalize="off" spellcheck="false" required autofocus="${stay.field("name").isEmpty()}"></div>
   <div class="field"><label for="password">Password</label><input id="password" name="password" type="password" autocomplete="current-password" required autofocus="${!stay.field("name").isEmpty()}"></div>
-  <button class="btn primary">Sign in</button>
+  <button class="${provider.isEmpty() ? "btn primary" : "btn"}">Sign in</button>
   <p class="note">No account, or locked out? The backup team makes you a link.</p>
 `)

@@ -15,6 +15,7 @@
       <a href="/" aria-current="${at.equals("data") ? "page" : null}">My data</a>
       <a href="/tests" aria-current="${at.equals("tests") ? "page" : null}">Restore tests</a>
       <a href="/report" aria-current="${at.equals("report") ? "page" : null}">Report</a>
+      <a href="/settings" aria-current="${at.equals("settings") ? "page" : null}">Settings</a>
     </nav>
     <div class="end">
       <button class="btn quiet" type="button" data-theme-toggle>@template.kit.i("theme")<span class="sr">Light or dark</span></button>

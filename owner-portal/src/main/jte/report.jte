@@ -2,47 +2,58 @@
 @import io.holdfast.node.console.*
 @import io.holdfast.portal.*
 @param Stay stay
-@param EvidencePages.Report model
-!{var total = model.history().total(); var days = model.history().days();}
+@param Report model
+!{var total = model.total(); var rated = total.rated(); var lines = model.lines(); var parts = model.parts();}
+!{gg.jte.Content heads = @`<th class="num p2">Backups</th><th class="num">Good</th><th class="num p2">Newly stored</th><th class="num p2">Backup takes</th><th class="num p2">Restores</th><th class="num">Restore takes</th>`;}
 @template.page(stay = stay, title = "Report", at = "report", content = @`
   <form class="filters" action="/report" aria-label="Report">
     <select class="auto" name="system" aria-label="Systems"><option value="">All my systems</option>
       @for(var system : model.systems())<option value="${system.id().toString()}" selected="${system.id().toString().equals(model.chosen())}">${system.name()}</option>@endfor</select>
     <select class="auto" name="days" aria-label="Period">
-      @for(int period : EvidencePages.PERIODS)<option value="${period}" selected="${period == model.days()}">${period > 365 ? "5 years, of one system" : period + " days"}</option>@endfor</select>
+      @for(int period : Report.PERIODS)<option value="${period}" selected="${period == model.days()}">Last ${Report.period(period)}</option>@endfor</select>
     <button class="btn">Show</button>
     <span class="end row"><a class="btn" href="${Links.to("/report.csv", "system", model.chosen(), "days", model.days())}">@template.kit.i("download")CSV</a>
       <button class="btn primary" type="button" data-print>@template.kit.i("print")Print or save as PDF</button></span>
   </form>
   <article class="card report">
-    <header class="head"><div><h1>Backups of ${model.shown().size() == 1 ? model.shown().getFirst().name() : Words.count(model.shown().size(), "system")}, last ${model.days()} days</h1>
-      <p>@if(!days.isEmpty())${days.getFirst().date()} to ${days.getLast().date()}, in days of UTC. @endif For ${stay.self().name()}.</p></div></header>
-    <div class="figures block">
-      <div><span class="label">Good backups</span><b>${total.percent()}</b><span class="soft">${Words.count(total.good())} of ${Words.count(total.due())}</span></div>
-      <div><span class="label">Failed or missed</span><b>${Words.count(total.failed() + total.missed())}</b><span class="soft">${Words.count(total.cancelled())} cancelled</span></div>
+    <header class="head"><div><h1>Backups of ${lines.size() == 1 ? lines.getFirst().system().name() : Words.count(lines.size(), "system")}, last ${Report.period(model.days())}</h1>
+      <p>${stay.day(model.first())} to ${stay.day(model.last())}, in days of UTC. For ${stay.self().name()}.</p></div></header>
+    @if(!model.complete())<p class="notice warn">@template.kit.i("warn")<span><b>These numbers are not complete.</b> The portal is still fetching jobs from the backup cluster.</span></p>@endif
+    @if(rated.due() > 0)<p class="sentence">Of <b>${Words.count(rated.due(), "backup")}</b>, <b>${rated.percent()}</b> were good.@if(total.restoresFailed() > 0) <b>${Words.count(total.restoresFailed(), "restore")}</b> failed.@elseif(total.restores() > 0) Every restore worked.@endif</p>@endif
+    <div class="figures block space2">
+      <div><span class="label">Good backups</span><b>${rated.percent()}</b><span class="soft">${Words.count(total.failed())} failed, ${Words.count(total.missed())} missed@if(total.cancelled() > 0); ${Words.count(total.cancelled())} cancelled are not counted@endif</span></div>
       <div><span class="label">At two sites</span><b>${Words.count(total.atBoth())}</b><span class="soft">of ${Words.count(total.good())} good</span></div>
+      <div><span class="label">Restores</span><b>${Words.count(total.restores())} <small>of ${Words.count(total.restores() + total.restoresFailed())}</small></b><span class="soft">${Sizes.of(total.restoredBytes())}, tests among them</span></div>
       <div><span class="label">Newly stored</span><b>${Sizes.of(total.storedBytes())}</b><span class="soft">without what was there</span></div>
     </div>
-    @if(!model.shown().isEmpty())
+    @if(!lines.isEmpty() && !lines.getFirst().strip().isEmpty())
       <section class="block" aria-labelledby="h-days"><header><h2 id="h-days">Every day</h2><span class="soft">tall: at two sites; medium: at one; short: failed; hollow: missed</span></header>
-        @for(var system : model.shown())<div><b>${system.name()}</b>@template.backups.strip(model.historyOf(system).strip())</div>@endfor
+        @for(var line : lines)<div><b>${line.system().name()}</b>@template.backups.strip(line.strip())</div>@endfor
       </section>
-      <section class="block" aria-labelledby="h-systems"><header><h2 id="h-systems">By system</h2></header>
+    @endif
+    @if(!lines.isEmpty())
+      <section class="block" aria-labelledby="h-systems"><header><h2 id="h-systems">By system</h2><span class="soft">times are averages</span></header>
         <table>
-          <thead><tr><th>System</th><th class="num p2">Backups</th><th class="num">Good</th><th class="num p2">Data</th><th class="num p2">Restore takes</th><th>Verdict</th></tr></thead>
+          <thead><tr><th>System</th><th class="num p3">Data</th>${heads}<th class="p2">Verdict</th></tr></thead>
           <tbody>
-            @for(var system : model.shown())
-              !{var history = model.historyOf(system);}
-              <tr><td><a href="/systems/${system.id().toString()}"><b>${system.name()}</b></a></td><td class="num p2">${Words.count(history.total().due())}</td><td class="num">${history.total().percent()}</td>
-                <td class="num p2">${Sizes.of(history.sizeBytes())}</td><td class="num p2">${history.restore() == null ? "unknown" : Words.span(history.restore().seconds())}</td><td>${new Standing(system, stay.now()).word()}</td></tr>
+            @for(var line : lines)
+              <tr><td><a href="/systems/${line.system().id().toString()}"><b>${line.system().name()}</b></a></td><td class="num p3">${Sizes.of(line.sum().largestBytes())}</td>@template.sums(line.sum())<td class="p2">${stay.standing(line.system()).word()}</td></tr>
             @endfor
           </tbody>
         </table>
       </section>
     @endif
-    @if(!model.verdicts().isEmpty())
-      <section class="block" aria-labelledby="h-tests"><header><h2 id="h-tests">${model.chosen().isEmpty() ? "The last restore test of each" : "Restore tests"}</h2></header>@template.verdicts(model.verdicts())</section>
+    @if(parts.size() > 1)
+      <section class="block" aria-labelledby="h-parts"><header><h2 id="h-parts">By ${model.isLong() ? "year" : "month"}</h2></header>
+        <table>
+          <thead><tr><th>${model.isLong() ? "Year" : "Month"}</th>${heads}</tr></thead>
+          <tbody>@for(var part : parts.entrySet())<tr><td>${part.getKey()}</td>@template.sums(part.getValue())</tr>@endfor</tbody>
+        </table>
+      </section>
     @endif
-    <footer class="note block">Made at ${Words.exact(Moment.of(stay.now().toEpochMilli() * 1000))} from the cluster's history.</footer>
+    @if(!model.verdicts().isEmpty())
+      <section class="block" aria-labelledby="h-tests"><header><h2 id="h-tests">${model.chosen().isEmpty() ? "The last restore test of each" : "Restore tests"}</h2></header>@template.verdicts(stay, model.verdicts())</section>
+    @endif
+    <footer class="note block">Made at ${Words.exact(Moment.of(stay.now().toEpochMilli() * 1000))} from this portal's statistics. Each verdict also stands in the cluster's audit log.</footer>
   </article>
 `)

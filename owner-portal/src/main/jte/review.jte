@@ -7,8 +7,8 @@
 !{var step = model.step(); var job = step.job(); var chosen = step.plan().selection(); var counted = step.counted().orElse(null);}
 @template.page(stay = stay, title = "Check", at = model.isTest() ? "tests" : "data", live = step.isRunning() ? "1" : null, content = @`
   <form class="narrow center stack" method="post" action="/jobs/${job.id().toString()}/start">@template.kit.csrf(stay)
-    <h1>${model.isTest() && model.mayStart() ? "Ready to test " + job.clientName() : step.title()}</h1>
-    <p class="sentence path"><b>${chosen.what()}</b> of ${job.clientName()}, as it was on <b>${Words.date(chosen.piece().backupTime())}</b>, goes to ${model.isCopy() ? "a new folder in " + model.system().testFolder() : "where it was"}.</p>
+    <h1>${model.isTest() && model.mayStart() ? "Ready to test " + model.system().name() : step.title()}</h1>
+    <p class="sentence path"><b>${chosen.what()}</b> of ${model.system().name()}, as it was on <b>${stay.date(chosen.piece().backupTime())}</b>, goes to ${model.place()}.</p>
     @if(step.isRunning())
       <progress class="tall" aria-label="Checked"></progress>
       <p class="soft">Nothing is written. <a href="${stay.address()}">Look again</a></p>

@@ -3,5 +3,5 @@
 @import io.holdfast.portal.*
 @param Stay stay
 @param HistoryView.Client history
-!{var parts = Recoverability.of(history, stay.today()).parts();}
+!{var parts = stay.sentence(history).parts();}
 <p class="sentence">@for(int i = 0; i < parts.size(); i++)@if(i % 2 == 1)<b>${parts.get(i)}</b>@else${parts.get(i)}@endif@endfor</p>

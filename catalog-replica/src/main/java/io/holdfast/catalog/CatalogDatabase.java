@@ -351,7 +351,7 @@ public final class CatalogDatabase implements AutoCloseable {
     /** Answers a question of {@link CatalogHistory}. */
     public ReadHistoryReply readHistory(ReadHistoryRequest question) throws CatalogException {
         return read(() -> tables.history().read(question))
-                .addAllPieces(question.hasPieces() ? counts.all() : List.of())
+                .addAllPieces(question.hasPieces() ? counts.of(question.getOnlyList()) : List.of())
                 .setDatabase(database.toString())
                 .build();
     }
@@ -443,7 +443,7 @@ public final class CatalogDatabase implements AutoCloseable {
 
     /** Which database this is, and how far it has got. */
     public CatalogStatus status() throws CatalogException {
-        long pieces = counts.all().stream().mapToLong(ClientPieces::getPieces).sum();
+        long pieces = counts.of(List.of()).stream().mapToLong(ClientPieces::getPieces).sum();
         return read(() -> {
             Map<UUID, CatalogStatus.Applied> cursors = new HashMap<>();
             for (AppliedEntity row : tables.applied().findAll()) {

@@ -9,7 +9,6 @@ import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
 import io.holdfast.catalog.proto.v1.StoreFill;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 
 /**
  * What one catalog database knows of the past, as catalog.proto describes it. Every call blocks, and may be repeated.
@@ -45,14 +44,23 @@ public interface CatalogHistory {
         return readHistory(about(day).setSums(true)).getSumsList();
     }
 
-    /** Each day of one client. */
-    default List<HistorySum> sums(UUID client, long firstDay) throws RemoteException {
-        return readHistory(about(firstDay).setSumsOfClient(client.toString())).getSumsList();
+    /** Each day of one client, or of a few. */
+    default List<HistorySum> sums(List<String> clients, long firstDay) throws RemoteException {
+        return readHistory(
+                        about(firstDay)
+                                .setSumsOfClient(clients.getFirst())
+                                .addAllOnly(clients.subList(1, clients.size())))
+                .getSumsList();
     }
 
-    /** Of each client, from a time until the end of the next day. */
-    default List<HistorySum> sumsSince(long micros) throws RemoteException {
-        return readHistory(about(0).setSumsSinceMicros(micros)).getSumsList();
+    /** Of each of these clients, or else of all, from a time until the end of the next day. */
+    default List<HistorySum> sumsSince(long micros, List<String> only) throws RemoteException {
+        return readHistory(about(0).setSumsSinceMicros(micros).addAllOnly(only)).getSumsList();
+    }
+
+    /** The next runs of these clients, or else of all, in the order in which this database has learnt of them. */
+    default List<HistoryRun> runsAfter(long seq, List<String> only) throws RemoteException {
+        return readHistory(about(0).setRunsAfterSeq(seq).addAllOnly(only)).getRunsList();
     }
 
     /** The next runs of a day; the first ones after an empty run, none after the last. */
@@ -65,9 +73,9 @@ public interface CatalogHistory {
         return readHistory(about(firstDay).setFills(true)).getFillsList();
     }
 
-    /** How many pieces each client has now, and its newest. */
-    default List<ClientPieces> piecesByClient() throws RemoteException {
-        return readHistory(about(0).setPieces(true)).getPiecesList();
+    /** How many pieces each of these clients, or else of all, has now, and its newest. */
+    default List<ClientPieces> piecesByClient(List<String> only) throws RemoteException {
+        return readHistory(about(0).setPieces(true).addAllOnly(only)).getPiecesList();
     }
 
     private static ReadHistoryRequest.Builder about(long day) {

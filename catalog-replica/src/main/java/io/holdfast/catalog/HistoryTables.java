@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The tables {@code history_*}, in SQL that both databases understand. Callers bring the transaction. */
 final class HistoryTables {
@@ -28,7 +29,7 @@ final class HistoryTables {
     private static final long MOST_BYTES = 1L << 47;
 
     private static final String SUMS =
-            "SUM(outcome >= 3), SUM(outcome >= 5), SUM(outcome IN (3, 5)), SUM(outcome = 2),"
+            "SUM(outcome BETWEEN 3 AND 6), SUM(outcome IN (5, 6)), SUM(outcome IN (3, 5)), SUM(outcome = 2),"
                     + " SUM(outcome = 0), SUM(outcome = 1), SUM(stored_bytes)";
 
     private static final String PIECES =
@@ -81,6 +82,7 @@ final class HistoryTables {
     /** Takes what is news, and sums up the days again that it belongs to. */
     AddHistoryReply add(AddHistoryRequest news) {
         Set<List<Object>> changed = new HashSet<>();
+        long seq = query("SELECT MAX(seq) FROM history_run", row -> row.getLong(1)).getFirst();
         for (HistoryRun run : news.getRunsList()) {
             long day = CatalogHistory.day(run.getMicros());
             if (!exists(
@@ -90,14 +92,17 @@ final class HistoryTables {
                     run.getJob(),
                     run.getOutcomeValue())) {
                 update(
-                        "REPLACE INTO history_run VALUES (?, ?, ?, ?, ?, ?, ?)",
+                        "REPLACE INTO history_run VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
                         day,
                         run.getClient(),
                         run.getJob(),
                         run.getMicros(),
                         run.getOutcomeValue(),
                         Math.clamp(run.getStoredBytes(), 0L, MOST_BYTES),
-                        digest(run));
+                        digest(run),
+                        Math.clamp(run.getMillis(), 0L, MOST_BYTES),
+                        Math.clamp(run.getBytes(), 0L, MOST_BYTES),
+                        ++seq);
                 changed.add(List.of(day, run.getClient()));
             }
         }
@@ -149,25 +154,68 @@ final class HistoryTables {
                     reply.addAllSums(sums("SELECT * FROM history_day WHERE epoch_day = ?", day));
             case SUMS_OF_CLIENT ->
                     reply.addAllSums(
-                            sums(
-                                    "SELECT * FROM history_day WHERE client_id = ? AND epoch_day >= ?",
-                                    asked.getSumsOfClient(),
-                                    day));
-            case SUMS_SINCE_MICROS -> reply.addAllSums(since(asked.getSumsSinceMicros()));
+                            ofClients(
+                                    day,
+                                    Stream.concat(
+                                                    Stream.of(asked.getSumsOfClient()),
+                                                    asked.getOnlyList().stream())
+                                            .toList()));
+            case SUMS_SINCE_MICROS ->
+                    reply.addAllSums(since(asked.getSumsSinceMicros(), asked.getOnlyList()));
+            case RUNS_AFTER_SEQ ->
+                    reply.addAllRuns(learnt(asked.getRunsAfterSeq(), asked.getOnlyList()));
             case RUNS_AFTER -> reply.addAllRuns(runs(day, asked.getRunsAfter()));
             case FILLS -> reply.addAllFills(fills(day));
         };
     }
 
-    private List<HistorySum> since(long micros) {
+    private List<HistorySum> ofClients(long firstDay, List<String> clients) {
+        return sums(
+                "SELECT * FROM history_day WHERE epoch_day >= ? AND client_id IN " + marks(clients),
+                values(clients, firstDay));
+    }
+
+    private List<HistorySum> since(long micros, List<String> only) {
         return sums(
                 "SELECT MIN(epoch_day), client_id, "
                         + SUMS
                         + " FROM history_run WHERE epoch_day IN (?, ?) AND run_time >= ?"
+                        + (only.isEmpty() ? "" : " AND client_id IN " + marks(only))
                         + " GROUP BY client_id",
-                CatalogHistory.day(micros),
-                CatalogHistory.day(micros) + 1,
-                micros);
+                values(only, CatalogHistory.day(micros), CatalogHistory.day(micros) + 1, micros));
+    }
+
+    /** The runs of a client are found by its days: they have no index of their own. */
+    private List<HistoryRun> learnt(long after, List<String> only) {
+        return query(
+                (only.isEmpty()
+                                ? "SELECT * FROM history_run r WHERE r.seq > ?"
+                                : "SELECT r.* FROM history_day d CROSS JOIN history_run r WHERE r.seq + 0 > ?"
+                                        + " AND r.epoch_day = d.epoch_day AND r.client_id = d.client_id AND d.client_id IN "
+                                        + marks(only))
+                        + " ORDER BY r.seq LIMIT "
+                        + CatalogDatabase.MAX_BATCH,
+                row -> run(row).setSeq(row.getLong(10)).build(),
+                values(only, after));
+    }
+
+    private static String marks(List<String> clients) {
+        return "(?" + ", ?".repeat(clients.size() - 1) + ")";
+    }
+
+    private static Object[] values(List<String> last, Object... first) {
+        return Stream.concat(Stream.of(first), last.stream()).toArray();
+    }
+
+    private static HistoryRun.Builder run(ResultSet row) throws SQLException {
+        return HistoryRun.newBuilder()
+                .setClient(row.getString(2))
+                .setJob(row.getString(3))
+                .setMicros(row.getLong(4))
+                .setOutcomeValue(row.getInt(5))
+                .setStoredBytes(row.getLong(6))
+                .setMillis(row.getLong(8))
+                .setBytes(row.getLong(9));
     }
 
     private List<HistorySum> sums(String sql, Object... values) {
@@ -193,14 +241,7 @@ final class HistoryTables {
                 "SELECT * FROM history_run WHERE epoch_day = ? AND client_id >= ?"
                         + " AND (client_id > ? OR job_id > ?) ORDER BY client_id, job_id LIMIT "
                         + CatalogDatabase.MAX_BATCH,
-                row ->
-                        HistoryRun.newBuilder()
-                                .setClient(row.getString(2))
-                                .setJob(row.getString(3))
-                                .setMicros(row.getLong(4))
-                                .setOutcomeValue(row.getInt(5))
-                                .setStoredBytes(row.getLong(6))
-                                .build(),
+                row -> run(row).build(),
                 day,
                 after.getClient(),
                 after.getClient(),

@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,8 +37,12 @@ final class PieceCounts {
         changed.addAll(clients);
     }
 
-    /** With all writes that had ended before. To be called outside of a transaction. */
-    synchronized List<ClientPieces> all() throws CatalogException {
+    /**
+     * With all writes that had ended before. To be called outside of a transaction.
+     *
+     * @param only the clients that are meant; none for all
+     */
+    synchronized List<ClientPieces> of(List<String> only) throws CatalogException {
         Map<String, ClientPieces> known = counted;
         counted = null; // so it stays if a question fails
         List<String> due = List.copyOf(changed);
@@ -52,7 +57,9 @@ final class PieceCounts {
             }
         }
         counted = known;
-        return List.copyOf(known.values());
+        return only.isEmpty()
+                ? List.copyOf(known.values())
+                : only.stream().map(known::get).filter(Objects::nonNull).toList();
     }
 
     private void count(Optional<String> client, Map<String, ClientPieces> into)

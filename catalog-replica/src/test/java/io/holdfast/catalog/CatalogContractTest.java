@@ -681,6 +681,37 @@ abstract class CatalogContractTest {
     }
 
     @Test
+    void runsAreToldInTheOrderInWhichTheyWereLearntAndRestoresAreNoBackups() throws Exception {
+        HistoryRun restore =
+                run(1, HistoryRun.Outcome.RESTORED).toBuilder().setMillis(7).setBytes(9).build();
+        HistoryRun good = run(2, HistoryRun.Outcome.GOOD);
+        HistoryRun proven = run(2, HistoryRun.Outcome.GOOD_AT_BOTH);
+        for (HistoryRun run : List.of(good, restore, good, proven)) {
+            catalog.addHistory(FIRST, AddHistoryRequest.newBuilder().addRuns(run).build());
+        }
+        for (List<String> only : List.of(List.<String>of(), List.of(Rows.CLIENT.toString()))) {
+            assertThat(
+                            catalog.readHistory(today().setRunsAfterSeq(0).addAllOnly(only).build())
+                                    .getRunsList())
+                    .containsExactly(
+                            restore.toBuilder().setSeq(2).build(),
+                            proven.toBuilder().setSeq(3).build());
+            assertThat(
+                            catalog.readHistory(today().setRunsAfterSeq(2).addAllOnly(only).build())
+                                    .getRunsList())
+                    .hasSize(1);
+        }
+        assertThat(
+                        catalog.readHistory(
+                                        today().setRunsAfterSeq(0)
+                                                .addOnly(new UUID(1, 1).toString())
+                                                .build())
+                                .getRunsList())
+                .isEmpty();
+        assertThat(catalog.readHistory(today().setSums(true).build()).getSums(0).getGood()).isOne();
+    }
+
+    @Test
     void historyIsTheSameInAnyOrderAndHoweverOftenItIsTold() throws Exception {
         List<HistoryRun> runs = new ArrayList<>();
         for (int job = 0; job <= 6; job++) {

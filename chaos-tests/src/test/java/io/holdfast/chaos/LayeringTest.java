@@ -72,6 +72,39 @@ class LayeringTest {
                     "access",
                     "server");
 
+    /** All that the portal may use of the node's program and of the agent's: pure models and parts of pages, TLS, its configuration. */
+    private static final Set<String> PORTALS_KIT =
+            Set.of(
+                    "agent.Listening",
+                    "agent.tls.PeerIdentity",
+                    "agent.tls.TlsMaterial",
+                    "node.cli.PortalRunner",
+                    "node.config.PortalConfig",
+                    "node.console.Assets",
+                    "node.console.ConsoleCertificate",
+                    "node.console.ConsoleServer",
+                    "node.console.Exchange",
+                    "node.console.Links",
+                    "node.console.Open",
+                    "node.console.Pages",
+                    "node.console.Problems",
+                    "node.console.Sites",
+                    "node.console.Words",
+                    "node.console.backups.ClientPage",
+                    "node.console.backups.JobWords",
+                    "node.console.backups.Strip",
+                    "node.console.people.AccountPages",
+                    "node.console.people.Visitors",
+                    "node.console.restore.BrowseStep",
+                    "node.console.restore.FindStep",
+                    "node.console.restore.JobStep",
+                    "node.console.restore.RestorePlan",
+                    "node.console.restore.Selection",
+                    "node.people.Denied",
+                    "node.rest.Browsers",
+                    "node.rest.TlsIdentity",
+                    "node.rest.Turns");
+
     /** What a pure value or decision must not name: the world is at the edges. */
     private static final Set<String> WORLD =
             Set.of(
@@ -103,7 +136,7 @@ class LayeringTest {
         product =
                 new ClassFileImporter()
                         .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-                        .importPackages("io.holdfast");
+                        .importPackages("io.holdfast", "gg.jte.generated.portal");
     }
 
     private static String in(String module) {
@@ -236,16 +269,29 @@ class LayeringTest {
     }
 
     @Test
-    void thePortalOpensNoAccountAndKeepsNothing() {
+    void thePortalKnowsTheClusterByItsApiAlone() {
+        DescribedPredicate<JavaClass> kit =
+                DescribedPredicate.describe(
+                        "are of its kit",
+                        c ->
+                                PORTALS_KIT.contains(
+                                        c.getName().replaceAll("^io\\.holdfast\\.|\\$.*", "")));
         noClasses()
                 .that()
-                .resideInAPackage(in("portal"))
+                .resideInAnyPackage(in("portal"), "gg.jte.generated.portal..")
                 .should()
                 .dependOnClassesThat(
-                        resideInAnyPackage(in("node.init"), in("node.people"), "java.nio.file..")
-                                .and(not(JavaClass.Predicates.simpleName("Denied")))
-                                .and(not(JavaClass.Predicates.simpleName("Path"))))
-                .because("a stolen portal is nobody, and a lost one has lost nothing")
+                        resideInAPackage("io.holdfast..")
+                                .and(
+                                        not(
+                                                resideInAnyPackage(
+                                                        in("portal"),
+                                                        in("standard"),
+                                                        in("node.api"),
+                                                        in("node.client"))))
+                                .and(not(kit)))
+                .because(
+                        "a stolen portal is nobody: it opens no account, and reaches neither the record nor a catalog")
                 .check(product);
     }
 
@@ -289,10 +335,10 @@ class LayeringTest {
     }
 
     @Test
-    void theDatabaseHasOneHome() {
+    void databasesHaveTwoHomes() {
         noClasses()
                 .that()
-                .resideOutsideOfPackage(in("catalog"))
+                .resideOutsideOfPackages(in("catalog"), in("portal.ledger"))
                 .should()
                 .dependOnClassesThat(
                         resideInAnyPackage(
@@ -302,7 +348,8 @@ class LayeringTest {
                                 "org.flywaydb..",
                                 "com.zaxxer.hikari..",
                                 "java.sql.."))
-                .because("catalog-replica is the one home of Micronaut Data and of the databases")
+                .because(
+                        "the catalog and the portal's ledger are the two homes of Micronaut Data and of the databases")
                 .check(product);
     }
 

@@ -23,8 +23,10 @@ import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.FindOrder;
 import io.holdfast.agent.proto.v1.FindReply;
+import io.holdfast.agent.proto.v1.Grant;
 import io.holdfast.agent.proto.v1.JobEvent;
 import io.holdfast.agent.proto.v1.JobOrder;
+import io.holdfast.agent.proto.v1.LendOrder;
 import io.holdfast.agent.proto.v1.ListEntry;
 import io.holdfast.agent.proto.v1.ListOrder;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
@@ -39,6 +41,7 @@ import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.agent.wire.ContextCheck;
 import io.holdfast.agent.wire.Errors;
+import io.holdfast.agent.wire.Permits;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Tickets;
 import io.holdfast.agent.wire.Wire;
@@ -475,6 +478,17 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                     } catch (IOException | RuntimeException e) {
                         stream.fail(told(e));
                     }
+                });
+    }
+
+    @Override
+    public void lend(LendOrder order, StreamObserver<Grant> reply) {
+        answer(
+                reply,
+                () -> {
+                    PeerIdentity.currentIn(SERVERS, "lending a piece");
+                    check.accept(order.getContext());
+                    return Permits.lend(order, options.keys(), options.tls());
                 });
     }
 

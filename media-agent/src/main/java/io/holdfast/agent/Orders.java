@@ -42,12 +42,14 @@ final class Orders {
     private final MediaAgentService.Options options;
     private final Methods methods;
     private final HookedBackups hooked;
+    private final Copies copies;
     private final Pace pace = new Pace(System::nanoTime);
 
     Orders(MediaAgentService.Options options, Methods methods, HookedBackups hooked) {
         this.options = options;
         this.methods = methods;
         this.hooked = hooked;
+        this.copies = new Copies(options);
     }
 
     /** The work of an order. @throws RuntimeException that tells the caller what is wrong with it */
@@ -151,14 +153,16 @@ final class Orders {
         Endpoint storage = requireStorage(input, "input");
         Method method = methods.forTarget(output);
         Method.Transfer transfer =
-                method.target(
+                copies.around(
+                        input,
                         new Method.Restore(
                                 output,
                                 id,
                                 Wire.uuid(what.getPiece(), "piece id"),
                                 Wire.chunkId(what.getPieceHeader()),
                                 key(what.hasGrant(), what.getGrant()),
-                                what));
+                                what),
+                        method);
         String storageId = Tickets.read(order.getTicket()).getStorage();
         long orderNanos = System.nanoTime();
         Work work =

@@ -1,9 +1,10 @@
 package io.holdfast.portal;
 
+import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.StandingView;
 import io.holdfast.node.console.Sites;
-import io.holdfast.node.console.Words;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * The amber bar, in an owner's words. Pure.
@@ -12,7 +13,7 @@ import java.util.Optional;
  */
 public record Banner(String lead, String text) {
     /** Empty on a usual day. */
-    static Optional<Banner> of(Sites sites) {
+    static Optional<Banner> of(Sites sites, Function<Moment, String> date) {
         if (sites.phase() == Sites.Phase.MOVING) {
             return Optional.of(
                     new Banner(
@@ -34,7 +35,7 @@ public record Banner(String lead, String text) {
                         "Your data is served from the DR site"
                                 + (change == null
                                         ? "."
-                                        : " since " + Words.date(change.at()) + "."),
+                                        : " since " + date.apply(change.at()) + "."),
                         "Systems that have a stand-in there are backed up and restored. The others wait for the main site."));
     }
 }

@@ -15,18 +15,20 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The nodes of both sites, of which the best is asked: of the highest epoch, the leader before others. They are looked at only while
- * somebody uses the portal. Thread-safe; blocks.
+ * The nodes of both sites, of which the best is asked: of the highest epoch, the leader before others. Thread-safe; blocks.
  */
 final class Cluster {
     private static final Logger LOG = LoggerFactory.getLogger(Cluster.class);
@@ -49,12 +51,16 @@ final class Cluster {
     /** Anybody can send a cookie, and a node has to say whether it is a session. */
     private final Semaphore unproven = new Semaphore(4, true);
 
+    /** What was logged last: the feed has the nodes looked at all day. */
+    private final AtomicReference<@Nullable String> complaint = new AtomicReference<>();
+
     private final Turns turns = new Turns(PATIENCE);
     private final List<Endpoint> configured;
     private final Line line;
     private final LongSupplier nanos;
     private volatile List<Endpoint> ranked;
     private volatile String name = "";
+    private volatile String provider = "";
     private CompletableFuture<?> looking = CompletableFuture.completedFuture("");
     private long lookedNanos;
 
@@ -91,6 +97,12 @@ final class Cluster {
     /** What people call it; empty until a node has answered. */
     String name() {
         return name;
+    }
+
+    /** The host at which owners sign in; empty without single sign-on. */
+    String provider() {
+        var _ = nodes();
+        return provider;
     }
 
     /**
@@ -170,7 +182,12 @@ final class Cluster {
 
     /** What a node has said of itself; epoch -1 when nothing. */
     private record Seen(
-            Endpoint node, long epoch, boolean leads, String cluster, List<Endpoint> others) {}
+            Endpoint node,
+            long epoch,
+            boolean leads,
+            String cluster,
+            String provider,
+            List<Endpoint> others) {}
 
     private void look() {
         List<Seen> seen =
@@ -189,6 +206,7 @@ final class Cluster {
         Seen best = seen.getFirst();
         if (best.epoch() >= 0) {
             name = best.cluster();
+            provider = best.provider();
             Set<Endpoint> known = new LinkedHashSet<>(configured);
             known.addAll(best.others());
             ranked =
@@ -212,12 +230,14 @@ final class Cluster {
                     Epoch.parse(said.epoch()).encoded(),
                     said.leads(),
                     said.cluster(),
+                    Objects.requireNonNullElse(said.provider(), ""),
                     said.nodes().stream().limit(MOST_NODES).map(Endpoint::parse).toList());
         } catch (ApiException | FormatException e) {
-            if (node.equals(ranked.getFirst())) {
+            if (node.equals(ranked.getFirst())
+                    && !Objects.equals(complaint.getAndSet(e.getMessage()), e.getMessage())) {
                 LOG.warn("{}", e.getMessage());
             }
-            return new Seen(node, -1, false, "", List.of());
+            return new Seen(node, -1, false, "", "", List.of());
         }
     }
 }

@@ -1,12 +1,15 @@
 package io.holdfast.portal;
 
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.JobSearchApi.Row;
 import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.console.Pages;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
+import java.util.List;
 import java.util.UUID;
 
 /** My data, and its backups. */
@@ -18,6 +21,24 @@ public class DataPages {
     @Get("/")
     HttpResponse<?> myData(Stay stay) {
         return stay.page("data", MyData.ask(stay.api(), stay.number("skip", 0)));
+    }
+
+    @Post("/handover")
+    HttpResponse<?> acknowledge(Stay stay) {
+        String answer = stay.field("answer");
+        if (!answer.matches("yes|no") || stay.fields("system").isEmpty()) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "The form has no answer, or no system is ticked.",
+                    "Go back, and choose.");
+        }
+        List<UUID> ids = stay.fields("system").stream().map(id -> stay.system(id).id()).toList();
+        return stay.saved(
+                "/",
+                answer.equals("yes")
+                        ? "Thank you. That is noted"
+                        : "The backup team is shown that. It is noted",
+                stay.api().acknowledge(new OwnerApi.Acknowledgement(ids, answer.equals("no"))));
     }
 
     @Post("/systems/{id}/backup")

@@ -30,6 +30,7 @@ public record Hint(String what, String advice) {
                             "permission denied|may not be read",
                             "Give the agent's user the right to it."),
                     new Rule("no space left|quota exceeded", "Make room on that disk."),
+                    new Rule("folder for copies", "Ask the backup team to make it."),
                     new Rule(
                             "does not exist on this system|is not there|disk was mounted|disk not mounted",
                             "Mount what should be there. If it has moved, or is gone on purpose, tell the backup team."),

@@ -1,6 +1,5 @@
 package io.holdfast.portal;
 
-import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.JobSearchApi.Row;
@@ -15,7 +14,6 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The first page: one card for each system. Pure, once it is made.
@@ -29,8 +27,7 @@ public record MyData(List<Card> all, Map<UUID, Row> jobs, int skip) {
     public static final int CARDS = 50;
 
     /** One system. */
-    public record Card(
-            OwnerApi.Owned system, HistoryView.Client history, @Nullable ClientView plan) {
+    public record Card(OwnerApi.Owned system, HistoryView.Client history) {
         /** Its days in words, without those on which nothing was due. */
         public String days() {
             String days = history.strip();
@@ -49,14 +46,12 @@ public record MyData(List<Card> all, Map<UUID, Row> jobs, int skip) {
         Map<UUID, HistoryView.Client> histories =
                 api.history(new HistoryApi.Period(null, Strip.DAYS)).clients().stream()
                         .collect(Collectors.toMap(HistoryView.Client::id, c -> c));
-        Map<UUID, ClientView> plans =
-                api.clients().stream().collect(Collectors.toMap(ClientView::id, c -> c));
+
         List<Card> all =
                 api.systems().stream()
                         .flatMap(system ->
                                 Stream.ofNullable(histories.get(system.id()))
-                                        .map(history ->
-                                                new Card(system, history, plans.get(system.id()))))
+                                        .map(history -> new Card(system, history)))
                         .sorted(Comparator.comparing(card -> !card.isTroubled()))
                         .toList();
         Map<UUID, Row> jobs = new HashMap<>();
@@ -72,6 +67,16 @@ public record MyData(List<Card> all, Map<UUID, Row> jobs, int skip) {
     /** The cards of this page. */
     public List<Card> shown() {
         return all.stream().skip(skip).limit(CARDS).toList();
+    }
+
+    /** The systems that wait for somebody to say whether they are theirs; as many as one answer takes. */
+    public List<OwnerApi.Owned> handedOver() {
+        return all.stream()
+                .map(Card::system)
+                .filter(system ->
+                        system.handover() != null && system.handover().declinedBy() == null)
+                .limit(OwnerApi.Acknowledgement.MOST)
+                .toList();
     }
 
     private List<Card> inUse() {

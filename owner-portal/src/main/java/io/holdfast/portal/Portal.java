@@ -3,15 +3,21 @@ package io.holdfast.portal;
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.node.api.Origin;
+import io.holdfast.node.api.PortalApi;
 import io.holdfast.node.cli.PortalRunner;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.config.PortalConfig;
 import io.holdfast.node.console.ConsoleCertificate;
 import io.holdfast.node.console.ConsoleServer;
 import io.holdfast.node.rest.TlsIdentity;
+import io.holdfast.portal.ledger.Follower;
+import io.holdfast.portal.ledger.Ledger;
 import io.holdfast.standard.Endpoint;
 import java.io.IOException;
 import java.net.http.HttpClient;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.CountDownLatch;
 import org.slf4j.Logger;
@@ -20,9 +26,10 @@ import org.slf4j.LoggerFactory;
 /** Runs a portal in this process: what {@code holdfast portal} does. */
 public final class Portal implements PortalRunner {
     /** Property that the beans of the portal require. */
-    static final String ENABLED = "holdfast.portal";
+    public static final String ENABLED = "holdfast.portal";
 
     private static final Logger LOG = LoggerFactory.getLogger(Portal.class);
+    private static final Duration WARNED = Duration.ofDays(30);
 
     /** For the service loader. */
     public Portal() {}
@@ -37,17 +44,25 @@ public final class Portal implements PortalRunner {
                             + tls.identity().subject()
                             + ". A portal must have none but its own");
         }
-        LOG.info(
-                "The certificate of portal {} ends at {}",
-                tls.identity().id(),
-                tls.chain().getFirst().getNotAfter().toInstant());
+        Instant ends = tls.chain().getFirst().getNotAfter().toInstant();
+        (ends.isBefore(InstantSource.system().instant().plus(WARNED)) ? LOG.atWarn() : LOG.atInfo())
+                .log("The certificate of portal {} ends at {}", tls.identity().id(), ends);
         HttpClient pool = TlsIdentity.pool(tls);
         Cluster cluster =
                 Cluster.of(config.nodes(), node -> RestClient.of(pool, new TlsIdentity(tls), node));
+        Ledger ledger = Ledger.open(config);
+        Follower follower =
+                new Follower(
+                        ledger,
+                        cluster.as(PortalApi.class, "", Origin.NONE),
+                        InstantSource.system());
+        Thread.ofPlatform().name("feed").daemon().start(follower::run);
         ConsoleServer server =
                 start(
                         config.listen(),
                         cluster,
+                        ledger,
+                        follower,
                         ConsoleCertificate.of(
                                 config.https(),
                                 tls,
@@ -63,13 +78,20 @@ public final class Portal implements PortalRunner {
         new CountDownLatch(1).await();
     }
 
-    static ConsoleServer start(Endpoint at, Cluster cluster, ConsoleCertificate certificate)
+    static ConsoleServer start(
+            Endpoint at,
+            Cluster cluster,
+            Ledger ledger,
+            Follower follower,
+            ConsoleCertificate certificate)
             throws IOException {
         return ConsoleServer.serve(
                 ENABLED,
                 "The portal cannot listen at " + at + "; see 'listen' in its portal.yml",
                 Endpoint.of(Listening.host(at.host()), at.requirePort()),
                 cluster,
+                ledger,
+                follower,
                 certificate,
                 InstantSource.system());
     }

@@ -2,9 +2,10 @@ package io.holdfast.portal;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.EntryView;
+import io.holdfast.node.api.FindApi;
+import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.JobSearchApi.Row;
 import io.holdfast.node.api.JobView;
-import io.holdfast.node.api.Level;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
@@ -23,6 +24,7 @@ import io.micronaut.http.annotation.Post;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -44,14 +46,26 @@ public class RestorePages {
      * @param point the one that is chosen
      * @param path the open folder, below that backup's root; empty for the root
      * @param entries of that folder, from {@code skip} on; one more than is shown, where there are more
+     * @param unlisted why they are not known; or empty
+     * @param others the systems that may get a copy
      */
     public record Choice(
             OwnerApi.Owned system,
+            List<OwnerApi.Owned> others,
             List<PieceView> points,
             PieceView point,
             String path,
             List<EntryView> entries,
+            String unlisted,
             int skip) {
+        /** The page of the versions of a file in it. */
+        public String versions(EntryView file) {
+            return Links.to(
+                    "/systems/" + system.id() + "/versions",
+                    "file",
+                    Selection.join(point.root(), file.path()));
+        }
+
         /** The page of a folder in the same backup. */
         public String link(String folder) {
             return Links.to(
@@ -65,8 +79,23 @@ public class RestorePages {
     }
 
     /**
+     * The versions of one file.
+     *
+     * @param file absolute
+     * @param found at most one hit, and where the agent could not look
+     */
+    public record Versions(
+            OwnerApi.Owned system, List<OwnerApi.Owned> others, String file, FoundView found) {
+        /** Newest first. */
+        public List<FoundView.Version> all() {
+            return found.hits().stream().flatMap(hit -> hit.versions().stream()).toList();
+        }
+    }
+
+    /**
      * A dry run, or a restore.
      *
+     * @param system whose backup it reads
      * @param test what it has shown, when it is a test that has ended
      * @param verdict on that, when there is one
      */
@@ -79,6 +108,26 @@ public class RestorePages {
         /** Whether it is a restore test, or the dry run of one. */
         public boolean isTest() {
             return kind(system, step.plan()).equals(OwnerApi.TEST);
+        }
+
+        /** Where it goes, for a sentence. */
+        public String place() {
+            return !isCopy()
+                    ? "where it was"
+                    : "a new folder in "
+                            + system.testFolder()
+                            + (system.id().equals(step.job().client())
+                                    ? ""
+                                    : " on " + step.job().clientName());
+        }
+
+        /** What the program of a test has said. */
+        public List<String> said() {
+            return step.job().log().stream()
+                    .filter(line -> test != null && line.path().equals(test.program()))
+                    .map(JobView.LogLine::message)
+                    .limit(Hint.MOST)
+                    .toList();
         }
 
         /** Whether it goes to a new folder. */
@@ -115,6 +164,18 @@ public class RestorePages {
         return system.testFolder() + "/" + kind + STAMP.format(stay.today());
     }
 
+    /** Those of the same owner, where a permit has both. */
+    private static List<OwnerApi.Owned> others(Stay stay, OwnerApi.Owned system) {
+        return stay.systems().stream()
+                .filter(other ->
+                        system.lends()
+                                && other.lends()
+                                && system.testFolder() != null
+                                && other.owner().equals(system.owner())
+                                && !other.id().equals(system.id()))
+                .toList();
+    }
+
     private static Choice choice(Stay stay, UUID id) {
         OwnerApi.Owned system = stay.system(id);
         List<PieceView> points =
@@ -122,12 +183,16 @@ public class RestorePages {
                         .filter(point -> !ClientPage.isGone(point))
                         .toList();
         String wanted = stay.field("point");
+        // A version of a file may be older than all that are listed.
         PieceView point =
                 (wanted.isEmpty()
                                 ? BrowseStep.best(points)
-                                : points.stream()
-                                        .filter(p -> p.piece().toString().equals(wanted))
-                                        .findFirst())
+                                : Optional.of(wanted)
+                                        .filter(text ->
+                                                text.matches(
+                                                        "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"))
+                                        .map(text -> stay.api().piece(UUID.fromString(text)))
+                                        .filter(piece -> piece.client().equals(id)))
                         .orElseThrow(() ->
                                 new ApiException(
                                         ApiException.Kind.NOT_FOUND,
@@ -137,7 +202,19 @@ public class RestorePages {
                                                         : " has no such backup."),
                                         "Go back to your data."));
         return new Choice(
-                system, points, point, stay.field("path"), List.of(), stay.number("skip", 0));
+                system,
+                others(stay, system),
+                points,
+                point,
+                stay.field("path"),
+                List.of(),
+                "",
+                stay.number("skip", 0));
+    }
+
+    /** The system that the field {@code to} names; else the one whose backup it is. */
+    private static OwnerApi.Owned target(Stay stay, Choice choice) {
+        return stay.field("to").isEmpty() ? choice.system() : stay.system(stay.field("to"));
     }
 
     @Get("/systems/{id}/test")
@@ -148,58 +225,120 @@ public class RestorePages {
     @Post("/systems/{id}/test")
     HttpResponse<?> tryTest(Stay stay, UUID id) {
         Choice choice = choice(stay, id);
-        return dryRun(
-                stay,
-                choice,
-                List.of(),
-                newFolder(stay, choice.system(), OwnerApi.TEST),
-                Overwrite.REFUSE);
+        return copy(stay, choice, List.of(), target(stay, choice), OwnerApi.TEST);
     }
 
     @Get("/systems/{id}/restore")
     HttpResponse<?> browse(Stay stay, UUID id) {
         Choice c = choice(stay, id);
-        List<EntryView> entries =
-                stay
-                        .api()
-                        .ls(new Requests.Listing(c.point().piece(), c.path(), false, null, null))
-                        .stream()
-                        .filter(entry -> !entry.tellsOfMore())
-                        .skip(c.skip())
-                        .limit(ROWS + 1)
-                        .toList();
+        List<EntryView> entries = List.of();
+        String unlisted = "";
+        try {
+            entries =
+                    stay
+                            .api()
+                            .ls(
+                                    new Requests.Listing(
+                                            c.point().piece(), c.path(), false, null, null))
+                            .stream()
+                            .filter(entry -> !entry.tellsOfMore())
+                            .skip(c.skip())
+                            .limit(ROWS + 1)
+                            .toList();
+        } catch (ApiException e) {
+            if (e.kind() != ApiException.Kind.UNAVAILABLE) {
+                throw e;
+            }
+            // Its stand-in may still lend all of it to another system.
+            unlisted =
+                    "Only the agent of "
+                            + c.system().name()
+                            + " can read the names of its files, and it does not answer.";
+        }
         return stay.page(
                 "browse",
-                new Choice(c.system(), c.points(), c.point(), c.path(), entries, c.skip()));
+                new Choice(
+                        c.system(),
+                        c.others(),
+                        c.points(),
+                        c.point(),
+                        c.path(),
+                        entries,
+                        unlisted,
+                        c.skip()));
+    }
+
+    @Get("/systems/{id}/versions")
+    HttpResponse<?> versions(Stay stay, UUID id) {
+        OwnerApi.Owned system = stay.system(id);
+        String file = stay.field("file");
+        return stay.page(
+                "versions",
+                new Versions(
+                        system,
+                        others(stay, system),
+                        file,
+                        stay.api().find(new FindApi.Search(file, true, id.toString(), null, 1))));
     }
 
     @Post("/systems/{id}/restore")
     HttpResponse<?> tryRestore(Stay stay, UUID id) {
         Choice choice = choice(stay, id);
-        List<String> names =
-                stay.fields("name").isEmpty() && !choice.path().isEmpty()
-                        ? List.of(choice.path())
-                        : stay.fields("name");
+        List<String> names = names(stay, choice);
         return switch (stay.field("where")) {
-            case "missing" -> dryRun(stay, choice, names, choice.point().root(), Overwrite.NEVER);
-            case "replace" -> dryRun(stay, choice, names, choice.point().root(), Overwrite.ALWAYS);
-            default ->
+            case "missing" ->
                     dryRun(
                             stay,
                             choice,
                             names,
-                            newFolder(stay, choice.system(), OwnerApi.COPY),
-                            Overwrite.REFUSE);
+                            choice.system(),
+                            choice.point().root(),
+                            Overwrite.NEVER);
+            case "replace" ->
+                    dryRun(
+                            stay,
+                            choice,
+                            names,
+                            choice.system(),
+                            choice.point().root(),
+                            Overwrite.ALWAYS);
+            case "other" -> copy(stay, choice, names, target(stay, choice), OwnerApi.COPY);
+            default -> copy(stay, choice, names, choice.system(), OwnerApi.COPY);
         };
     }
 
+    /** What is chosen, below the backup's root; none for all of it. */
+    private static List<String> names(Stay stay, Choice choice) {
+        String file = stay.field("file");
+        if (file.isEmpty()) {
+            return stay.fields("name").isEmpty() && !choice.path().isEmpty()
+                    ? List.of(choice.path())
+                    : stay.fields("name");
+        }
+        String root = Selection.join(choice.point().root(), "");
+        if (!file.startsWith(root)) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "That backup is of another folder.",
+                    "Go back, and choose another version.");
+        }
+        return List.of(file.substring(root.length()));
+    }
+
+    private static HttpResponse<?> copy(
+            Stay stay, Choice choice, List<String> names, OwnerApi.Owned to, String kind) {
+        return dryRun(stay, choice, names, to, newFolder(stay, to, kind), Overwrite.REFUSE);
+    }
+
     private static HttpResponse<?> dryRun(
-            Stay stay, Choice choice, List<String> names, String target, Overwrite overwrite) {
+            Stay stay,
+            Choice choice,
+            List<String> names,
+            OwnerApi.Owned to,
+            String target,
+            Overwrite overwrite) {
         var chosen = new Selection(choice.point(), choice.point().root(), names);
-        return start(
-                stay,
-                new RestorePlan(chosen, choice.system().id().toString(), target, overwrite),
-                true);
+        return start(stay, new RestorePlan(chosen, to.id().toString(), target, overwrite), true);
     }
 
     private static HttpResponse<?> start(Stay stay, RestorePlan plan, boolean dryRun) {
@@ -221,7 +360,11 @@ public class RestorePages {
                         0,
                         null);
         return new Restore(
-                stay.system(job.client()), step, stay.api().jobCourse(job.id()).job(), null, null);
+                stay.system(step.plan().selection().piece().client()),
+                step,
+                stay.api().jobCourse(job.id()).job(),
+                null,
+                null);
     }
 
     static HttpResponse<?> show(Stay stay, JobView job) {
@@ -285,10 +428,6 @@ public class RestorePages {
                                         stay.api().restoreTest(id),
                                         answer.equals("yes"),
                                         stay.field("comment").replace("\r", "").strip()));
-        return stay.done(
-                "/jobs/" + id,
-                saved.level() == Level.PROTECTED
-                        ? "Your verdict is kept at both sites"
-                        : "Your verdict is kept, for now at one site only");
+        return stay.saved("/jobs/" + id, "Your verdict is kept", saved);
     }
 }

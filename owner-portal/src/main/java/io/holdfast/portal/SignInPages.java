@@ -23,6 +23,9 @@ public class SignInPages {
     /** As long as browsers keep any cookie. */
     private static final Duration KNOWN = Duration.ofDays(400);
 
+    private static final String TRIP = "__Host-owners-trip";
+    private static final Duration AWAY = Duration.ofMinutes(15);
+
     /**
      * What a form shows.
      *
@@ -123,6 +126,47 @@ public class SignInPages {
                                 stay.desk().choose(typed(stay)),
                                 stay.done("/", "Your password is set")),
                 error -> first(stay, error));
+    }
+
+    @Open
+    @Get("/login/sso")
+    HttpResponse<?> leave(Stay stay) {
+        var trip =
+                new PortalApi.Trip(
+                        "https://" + stay.request().getHeaders().get("Host"),
+                        stay.field("back"),
+                        "",
+                        "",
+                        "");
+        return attempt(
+                () -> {
+                    PortalApi.Departure to = stay.desk().leave(trip);
+                    return HttpResponse.status(HttpStatus.SEE_OTHER)
+                            .header("Location", to.address())
+                            .cookie(Visitors.cookie(TRIP, to.ticket()).maxAge(AWAY));
+                },
+                error -> form(stay, error));
+    }
+
+    @Open
+    @Get(PortalApi.Trip.WAY_BACK)
+    HttpResponse<?> arrive(Stay stay) {
+        var trip =
+                new PortalApi.Trip(
+                        "",
+                        "",
+                        Visitors.cookie(stay.request(), TRIP),
+                        stay.field("state"),
+                        stay.field("code"));
+        return attempt(
+                () -> {
+                    PortalApi.Arrival came = stay.desk().arrive(trip);
+                    return enter(
+                            stay,
+                            came.entry(),
+                            stay.go(came.back()).cookie(Visitors.cookie(TRIP, "").maxAge(0)));
+                },
+                error -> form(stay, error));
     }
 
     @Post("/logout")

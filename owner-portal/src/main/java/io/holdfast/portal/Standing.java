@@ -6,9 +6,10 @@ import io.holdfast.node.api.Sizes;
 import io.holdfast.node.console.Words;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.function.Function;
 
 /** A system's certification, in words. Pure. */
-public record Standing(OwnerApi.Owned system, Instant now) {
+public record Standing(OwnerApi.Owned system, Instant now, Function<Moment, String> date) {
     /** Of its badge. */
     public String tone() {
         return switch (system.certification()) {
@@ -38,7 +39,7 @@ public record Standing(OwnerApi.Owned system, Instant now) {
             return "The last verdict on " + system.name() + " is void";
         }
         String tested =
-                verdict.by() + " tested it on " + Words.date(verdict.judgement().test().began());
+                verdict.by() + " tested it on " + date.apply(verdict.judgement().test().began());
         return system.name()
                 + switch (system.certification()) {
                     case CERTIFIED -> " is certified: " + tested;
@@ -65,7 +66,7 @@ public record Standing(OwnerApi.Owned system, Instant now) {
         if (until == null) {
             return "a good verdict counts for " + system.lifeDays() + " days";
         }
-        return (daysLeft() > 0 ? "good until " : "ran out on ") + Words.date(until);
+        return (daysLeft() > 0 ? "good until " : "ran out on ") + date.apply(until);
     }
 
     /** What a test has brought back, as in {@code 12 files, 1.9 TB in 14 min}. */

@@ -4,25 +4,34 @@ import gg.jte.ContentType;
 import gg.jte.TemplateEngine;
 import gg.jte.output.StringOutput;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Dates;
+import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.Level;
+import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.PortalApi;
+import io.holdfast.node.api.Recoverability;
+import io.holdfast.node.api.Saved;
 import io.holdfast.node.console.Exchange;
 import io.holdfast.node.console.Problems;
 import io.holdfast.node.console.Sites;
+import io.holdfast.node.console.Words;
 import io.holdfast.node.console.people.Visitors;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MutableHttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +50,7 @@ public final class Stay extends Exchange {
     private String session = "";
     private Optional<PortalApi.Self> self = Optional.empty();
     private Optional<Banner> banner = Optional.empty();
+    private @Nullable List<OwnerApi.Owned> systems;
 
     Stay(HttpRequest<?> request, Cluster cluster, Instant now) {
         super(request);
@@ -77,10 +87,17 @@ public final class Stay extends Exchange {
         return cluster.as(PortalApi.class, session, origin());
     }
 
-    /** One of the person's systems. @throws ApiException NOT_FOUND for any other */
-    OwnerApi.Owned system(@Nullable UUID id) {
-        return api().systems().stream()
-                .filter(system -> system.id().equals(id))
+    /** The person's systems, as they were when this request first asked. */
+    List<OwnerApi.Owned> systems() {
+        List<OwnerApi.Owned> known = systems == null ? api().systems() : systems;
+        systems = known;
+        return known;
+    }
+
+    /** One of them, by its id. @throws ApiException NOT_FOUND for any other */
+    OwnerApi.Owned system(Object id) {
+        return systems().stream()
+                .filter(system -> system.id().toString().equals(id.toString()))
                 .findFirst()
                 .orElseThrow(() ->
                         new ApiException(
@@ -92,6 +109,42 @@ public final class Stay extends Exchange {
     /** Who is signed in. */
     public PortalApi.Self self() {
         return self.orElseThrow();
+    }
+
+    /** The host at which owners sign in; empty without single sign-on. */
+    public String provider() {
+        return cluster.provider();
+    }
+
+    private Dates dates() {
+        return self.map(PortalApi.Self::dates).orElse(Dates.ENGLISH);
+    }
+
+    /** Day and time, as the person wants them. */
+    public String date(Moment at) {
+        return dates().time(at, ZoneId.systemDefault());
+    }
+
+    /** The same of a day. */
+    public String day(LocalDate day) {
+        return dates().day(day);
+    }
+
+    /** Within a day {@code 6 min ago} or {@code in 2 h}, else its date. */
+    public String when(Moment at) {
+        return Duration.between(Words.instant(at), now).abs().toDays() < 1
+                ? Words.when(at, now)
+                : date(at);
+    }
+
+    /** What a system can be restored to. */
+    public Recoverability sentence(HistoryView.Client history) {
+        return Recoverability.of(history, today(), dates());
+    }
+
+    /** How it is certified. */
+    public Standing standing(OwnerApi.Owned system) {
+        return new Standing(system, now, this::date);
     }
 
     /** What the portal is called on its pages. */
@@ -132,7 +185,7 @@ public final class Stay extends Exchange {
     /** Renders a template, which has the parameters {@code stay} and {@code model}. */
     MutableHttpResponse<?> page(String template, Object model) {
         if (isSignedIn()) {
-            banner = Banner.of(new Sites(api().standing()));
+            banner = Banner.of(new Sites(api().standing()), this::date);
         }
         return render(template, model);
     }
@@ -141,6 +194,16 @@ public final class Stay extends Exchange {
         StringOutput html = new StringOutput();
         TEMPLATES.render(template + ".jte", Map.of("stay", this, "model", model), html);
         return html(html.toString());
+    }
+
+    /** Sends the browser on after a write, and says where that is kept. */
+    HttpResponse<?> saved(String path, String what, Saved<?> saved) {
+        return done(
+                path,
+                what
+                        + (saved.level() == Level.PROTECTED
+                                ? " at both sites"
+                                : ", for now at one site only"));
     }
 
     /** A file to be kept. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Dates;
 import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.PortalApi;
 import io.holdfast.standard.Endpoint;
@@ -54,13 +55,18 @@ class ClusterTest {
                                         "acme",
                                         epoch.replace("*", ""),
                                         epoch.endsWith("*"),
-                                        List.of(NEW.toString()));
+                                        List.of(NEW.toString()),
+                                        null);
                             }
                             if (fails.containsKey(node)) {
                                 throw new ApiException(fails.get(node), "at " + node, "");
                             }
                             return new PortalApi.Self(
-                                    node.toString(), session, AccountView.Way.PASSWORD, 0);
+                                    node.toString(),
+                                    session,
+                                    AccountView.Way.PASSWORD,
+                                    0,
+                                    Dates.ENGLISH);
                         }));
     }
 

@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
  * @param owner when there, it tells of this owner's clients and of nothing else
  * @param group the same for a group
  * @param gather how long news wait for more, to go in one message
+ * @param ownersAt where data owners may have their own messages sent this way: domains of mail, and beginnings of URLs
  */
 public record AlertResource(
         String name,
@@ -27,7 +28,8 @@ public record AlertResource(
         Severity severity,
         Optional<String> owner,
         Optional<String> group,
-        Duration gather) {
+        Duration gather,
+        List<String> ownersAt) {
     static final List<String> FIELDS =
             List.of(
                     "via",
@@ -40,13 +42,41 @@ public record AlertResource(
                     "severity",
                     "owner",
                     "group",
-                    "gather");
-
+                    "gather",
+                    "ownersAt");
     private static final List<String> OF_MAIL = List.of("to", "from", "smtp", "tls", "user");
     private static final Pattern ADDRESS =
             Pattern.compile("[\\w.+=&'/-]{1,64}@[A-Za-z0-9.-]{1,253}");
+    private static final Pattern DOMAIN = Pattern.compile("[a-z0-9-]+(\\.[a-z0-9-]+)+");
+
+    /** It ends with a slash, so what follows cannot name another host. */
+    private static final Pattern URL_START =
+            Pattern.compile("https?://[a-z0-9.-]{1,253}(:\\d{1,5})?/([\\w.~-]+/){0,20}");
+
+    /** No way up, however it is spelled. */
+    private static final Pattern URL_REST =
+            Pattern.compile(
+                    "(?![^?]*\\.\\.)[\\w~=:@+,/.-]{1,400}(\\?(?!.*%(?!\\p{XDigit}{2}))[\\w~=&:@+,/.%-]{1,600})?");
+
     private static final int MOST_READERS = 50;
     private static final int SMTPS_PORT = 465;
+
+    /** Copies the list. */
+    public AlertResource {
+        ownersAt = List.copyOf(ownersAt);
+    }
+
+    /** The one of {@link #ownersAt} that allows a mail address or a URL of a data owner's choice; empty when none does. */
+    public Optional<String> allowing(String to) {
+        return ownersAt.stream()
+                .filter(place ->
+                        place.endsWith("/")
+                                ? to.startsWith(place)
+                                        && URL_REST.matcher(to.substring(place.length())).matches()
+                                : ADDRESS.matcher(to).matches()
+                                        && to.toLowerCase(Locale.ROOT).endsWith("@" + place))
+                .findFirst();
+    }
 
     /** How a message travels. */
     public enum Via {
@@ -130,7 +160,23 @@ public record AlertResource(
                         Severity.values()),
                 info.optional("owner"),
                 info.optional("group"),
-                gather);
+                gather,
+                ownersAt(info, via));
+    }
+
+    private static List<String> ownersAt(ResourceInfo info, Via via) {
+        List<String> places = info.optional("ownersAt").orElse("").lines().toList();
+        for (String place : places) {
+            if (!URL_START.matcher(place).matches()
+                    && !(via == Via.MAIL && DOMAIN.matcher(place).matches())) {
+                throw info.refuse(
+                        "ownersAt",
+                        place,
+                        0,
+                        "how a URL begins, up to a slash, as in https://hooks.example.org/; or, of an alert via mail, a domain in small letters");
+            }
+        }
+        return places;
     }
 
     private static String program(ResourceInfo info) {

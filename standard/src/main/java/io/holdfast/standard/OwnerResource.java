@@ -14,8 +14,16 @@ import java.util.regex.Pattern;
  * @param name as clients have it
  * @param people the users who act for it; at most {@value #MOST_PEOPLE}
  * @param testFolder on each of its clients: where they may put copies; without one they can test no restore
+ * @param testProgram in the folder {@code hooks} of these clients' agents: makes a container or a machine of a test
  */
-public record OwnerResource(String name, List<String> people, Optional<String> testFolder) {
+public record OwnerResource(
+        String name,
+        List<String> people,
+        Optional<String> testFolder,
+        Optional<String> testProgram) {
+    /** The free field with the permit by which its clients lend each other their backups. */
+    public static final String PERMIT = "permit";
+
     /** How many people one owner may have. */
     public static final int MOST_PEOPLE = 100;
 
@@ -43,6 +51,7 @@ public record OwnerResource(String name, List<String> people, Optional<String> t
                     0,
                     "an absolute path of letters, digits and . _ @ + -, as in /srv/restore-tests");
         }
+        testProgram.ifPresent(BackupRules::requireProgram);
     }
 
     /** Reads a resource. @throws FormatException naming the resource and the key */
@@ -51,7 +60,8 @@ public record OwnerResource(String name, List<String> people, Optional<String> t
         return new OwnerResource(
                 resource.name(),
                 info.optional("person").orElse("").lines().toList(),
-                info.optional("testFolder"));
+                info.optional("testFolder"),
+                info.optional("testProgram"));
     }
 
     /** The resource of this view. */
@@ -61,6 +71,7 @@ public record OwnerResource(String name, List<String> people, Optional<String> t
             info.put("person", String.join("\n", people));
         }
         testFolder.ifPresent(folder -> info.put("testFolder", folder));
+        testProgram.ifPresent(program -> info.put("testProgram", program));
         return ResourceInfo.resource(id, Resource.Type.OWNER, name, info);
     }
 }

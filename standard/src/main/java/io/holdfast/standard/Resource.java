@@ -92,6 +92,8 @@ public record Resource(
         PORTAL,
         /** What a data owner has said of a restore test, signed. */
         VERDICT,
+        /** What is kept for the portal about a person or a client: settings, a hand-over, a message. */
+        OWNER_NOTE,
         /** Who is told what, and how. */
         ALERT,
         /** Certificates that nobody accepts any more. */

@@ -53,7 +53,7 @@ public final class ResourceFields {
                             List.of("localIp", "localPort", "remoteIp", "remotePort")),
                     Map.entry(
                             Resource.Type.DOMAIN_KEY, List.of("domain", "keyEpoch", "slot." + ANY)),
-                    Map.entry(Resource.Type.OWNER, List.of("person", "testFolder")));
+                    Map.entry(Resource.Type.OWNER, List.of("person", "testFolder", "testProgram")));
 
     private ResourceFields() {}
 
@@ -97,7 +97,7 @@ public final class ResourceFields {
                     case DOMAIN_KEY -> DomainKeyResource.of(resource).toResource(id);
                     case APPROVAL, FOUR_EYES -> resource;
                     case REHEARSAL -> RehearsalResource.of(resource).toResource(id);
-                    case ACCOUNT, SIGN_ON, PORTAL, VERDICT -> resource;
+                    case ACCOUNT, SIGN_ON, PORTAL, VERDICT, OWNER_NOTE -> resource;
                     case OWNER -> OwnerResource.of(resource).toResource(id);
                     case OPERATOR -> OperatorResource.of(resource).toResource(id);
                     case GROUP_RESTORE -> resource;

@@ -212,7 +212,7 @@ class FormatsTest {
                                 case APPROVAL, FOUR_EYES -> resource;
                                 case REHEARSAL -> RehearsalResource.of(resource).toResource(ID);
                                 case INVITATION -> resource;
-                                case ACCOUNT, SIGN_ON, PORTAL, VERDICT -> resource;
+                                case ACCOUNT, SIGN_ON, PORTAL, VERDICT, OWNER_NOTE -> resource;
                                 case OWNER -> OwnerResource.of(resource).toResource(ID);
                                 case OPERATOR -> OperatorResource.of(resource).toResource(ID);
                                 case REVOCATION -> RevocationResource.of(resource).toResource(ID);

@@ -364,7 +364,8 @@ public final class Commands {
         return JSON.convertValue(said.has("result") ? said.get("result") : said, type);
     }
 
-    private void shown(String... args) throws CommandFailed {
+    /** Any command that must succeed, shown as it is typed. */
+    public void shown(String... args) throws CommandFailed {
         shown.accept(line(args));
         run(args);
     }

@@ -49,6 +49,17 @@ public final class Launch {
         return "holdfast agent --config " + programs.agentConfig(name) + " &";
     }
 
+    /**
+     * Starts a portal.
+     *
+     * @param options of its JVM
+     * @return the command as a person would type it
+     */
+    public String portal(String name, Path config, String options) throws IOException {
+        processes.start(name, programs.portal(config, options), programs.cluster());
+        return "holdfast portal --config " + config + " &";
+    }
+
     /** The folder of a node's chunk store. */
     public Path store(String node) {
         return programs.data(node).resolve("store");

@@ -63,6 +63,21 @@ public final class Programs {
         return command;
     }
 
+    /** The command line of a portal: by the script, which alone knows where its jar is. */
+    List<String> portal(Path config, String options) {
+        return List.of(
+                "env",
+                "HOLDFAST_NO_BUILD=1",
+                "JAVA_HOME=" + System.getProperty("java.home"),
+                "HOLDFAST_JAVA_OPTS=" + options + " -Djava.io.tmpdir=" + cluster,
+                Path.of(System.getProperty("holdfast.home", ""), "holdfast")
+                        .toAbsolutePath()
+                        .toString(),
+                "portal",
+                "--config",
+                config.toString());
+    }
+
     private List<String> begin(FastStart.Program program) {
         List<String> command = new ArrayList<>(List.of(java));
         command.addAll(built.map(made -> made.options(program)).orElseGet(() -> plain(program)));

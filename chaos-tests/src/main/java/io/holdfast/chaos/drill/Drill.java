@@ -66,6 +66,7 @@ final class Drill {
     private final Waits waits;
     private final DrillJobs jobs;
     private final DrillBucket bucket;
+    private final String passphrase = UUID.randomUUID().toString();
 
     // What is known from one step to the next.
     private final List<UUID> protectedPieces = new ArrayList<>();
@@ -119,6 +120,12 @@ final class Drill {
         restoreAtHome();
     }
 
+    /** For a cluster that is kept, after all steps. @return how to sign in */
+    List<String> startPortal()
+            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+        return DrillPortal.start(workspace, holdfast, launch, waits, screen, passphrase);
+    }
+
     // ------------------------------------------------------------------ 1
 
     private void create() throws DrillFailed, CommandFailed, IOException, InterruptedException {
@@ -139,10 +146,9 @@ final class Drill {
                             + uncopied.iterator().next());
         }
         screen.phase("certificates, Master Backup Record, keys");
-        Path passphrase = workspace.resolve("passphrase.txt");
-        Files.writeString(passphrase, UUID.randomUUID() + "\n");
-        holdfast.init(topology.profile(), passphrase);
-        Files.delete(passphrase);
+        Path file = Files.writeString(workspace.resolve("passphrase.txt"), passphrase + "\n");
+        holdfast.init(topology.profile(), file);
+        Files.delete(file);
         screen.fact("the passphrase file is deleted: nothing below can ask for it");
         screen.command("export HOLDFAST_CONTEXT=" + holdfast.context());
         bucket.attach();

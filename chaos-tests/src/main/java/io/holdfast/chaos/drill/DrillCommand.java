@@ -58,7 +58,7 @@ final class DrillCommand implements Callable<Integer> {
             names = "--keep",
             description =
                     "Leave the cluster running at the end, also when the drill failed, and say how to"
-                            + " look at it.")
+                            + " look at it. One that has held gets a portal, and a data owner to sign in as.")
     boolean keep;
 
     @Option(
@@ -219,6 +219,7 @@ final class DrillCommand implements Callable<Integer> {
         Report report = new Report(topology.profile());
         report.source(size);
         boolean stays = false;
+        List<String> portal = List.of();
         try {
             begin(source, size, topology, workspace, screen);
             if (Training.prepare(workspace.resolve("training"), processes, screen::plain)) {
@@ -240,10 +241,14 @@ final class DrillCommand implements Callable<Integer> {
                             launch,
                             commands,
                             screen);
-            new Drill(
+            Drill drill =
+                    new Drill(
                             source, topology, workspace, processes, launch, commands, screen,
-                            report, bucket)
-                    .run();
+                            report, bucket);
+            drill.run();
+            if (keep) {
+                portal = drill.startPortal();
+            }
             screen.step(9, "Result");
             stays = keep;
         } catch (DrillFailed | Commands.CommandFailed | IOException | RuntimeException e) {
@@ -279,6 +284,7 @@ final class DrillCommand implements Callable<Integer> {
         }
         if (stays) {
             farewell(people, workspace, processes);
+            portal.forEach(people::println);
         }
         people.flush();
         return report.ok() ? ExitCode.DONE : ExitCode.FAILED;

@@ -93,6 +93,7 @@ record Topology(String profile, List<String> local, List<String> dr, List<String
         }
         probe("127.10.11.44", 6543, taken);
         probe("127.50.4.4", 3456, taken);
+        probe(DrillPortal.HOST, DrillPortal.PORT, taken);
         for (String address : List.of(CRITICAL_ADDRESS, CRITICAL_DR_ADDRESS, OTHER_ADDRESS)) {
             int colon = address.indexOf(':');
             probe(

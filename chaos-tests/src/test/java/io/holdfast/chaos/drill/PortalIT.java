@@ -7,8 +7,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.io.BaseEncoding;
 import com.microsoft.playwright.APIResponse;
-import com.microsoft.playwright.PlaywrightException;
-import com.microsoft.playwright.options.RequestOptions;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.NodeApi;
@@ -30,91 +28,42 @@ import java.security.Signature;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.Base64;
-import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
 /** A data owner's days in a real {@link Chromium}, at a portal that the {@code holdfast} script has started; and what its thief gains. */
-class PortalIT {
+class PortalIT extends PortalWalk {
     private static final String HOST = "127.67.3.1";
     private static final String PORTAL = "https://" + HOST + ":8686";
-    private static final String PASSWORD = ConsoleWalk.PASSWORD;
     private static final String FILE = "payroll " + ConsoleWalk.MARKUP;
 
-    private SmallCluster cluster;
-    private Chromium browser;
-    private Path tests;
     private String system;
 
     @Test
     void anOwnerBacksUpRestoresCertifiesAndLosesASite() throws Exception {
-        try (var _ = browser = new Chromium();
-                var _ = cluster = new SmallCluster(67)) {
-            try {
-                begin();
-                backUp();
-                restore();
-                certify();
-                steal();
-                secondFactor();
-                loseLocal();
-                assertThat(browser.faults).isEmpty();
-            } catch (AssertionError | RuntimeException e) {
-                cluster.processes
-                        .names()
-                        .forEach(name ->
-                                cluster.processes.tail(name, 60).forEach(System.out::println));
-                System.out.println("Faults so far: " + browser.faults);
-                throw e;
-            }
-        }
-    }
-
-    /** A word with {@code @} before it is a file of this test. */
-    private String holdfast(int exit, String command) {
-        return cluster.says(exit, command.replace(" @", " " + cluster.folder + "/").split(" "));
-    }
-
-    private JsonNode json(String command) throws IOException {
-        return new ObjectMapper().readTree(holdfast(0, command + " --json"));
-    }
-
-    private void startPortal() throws Exception {
-        cluster.processes.start(
-                "portal",
-                List.of(
-                        "env",
-                        "HOLDFAST_NO_BUILD=1",
-                        "JAVA_HOME=" + System.getProperty("java.home"),
-                        "HOLDFAST_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Djava.io.tmpdir="
-                                + cluster.folder,
-                        Path.of(System.getProperty("holdfast.home"), "holdfast").toString(),
-                        "portal",
-                        "--config",
-                        "portal/portal.yml"),
-                cluster.folder);
-        cluster.await(this::isServed, served -> served);
-    }
-
-    private boolean isServed() {
-        try {
-            return browser.page.request().get(PORTAL + "/assets/logo.svg").ok();
-        } catch (PlaywrightException e) {
-            return false;
-        }
+        walk(
+                67,
+                () -> {
+                    begin();
+                    backUp();
+                    restore();
+                    certify();
+                    steal();
+                    secondFactor();
+                    loseLocal();
+                });
     }
 
     private void begin() throws Exception {
-        tests = Files.createDirectory(cluster.folder.resolve("tests"));
+
         Files.writeString(cluster.source.resolve(FILE), "of November");
         Files.writeString(cluster.folder.resolve("password"), PASSWORD);
         holdfast(
@@ -141,7 +90,7 @@ class PortalIT {
                 "user add root --role administrator --password-file @password --passphrase-file @passphrase");
         holdfast(0, "owner add finance --person ada --test-folder @tests");
         assertThat(holdfast(0, "owner systems --orphaned")).contains("crit", "ORPHANED");
-        startPortal();
+        startPortal("portal", PORTAL);
 
         browser.open(link);
         browser.look("portal-first-password");
@@ -156,6 +105,7 @@ class PortalIT {
         system = json("owner systems").get(0).get("id").asText();
         browser.await("crit needs attention");
         browser.look("portal-no-backup");
+        browser.press("Yes, mine");
     }
 
     private void backUp() throws Exception {
@@ -172,10 +122,6 @@ class PortalIT {
         browser.press("To my data");
         browser.await("Your data is protected");
         browser.look("portal-data");
-    }
-
-    private String main() {
-        return browser.page.locator("main").innerText();
     }
 
     private void restore() throws IOException {
@@ -204,14 +150,6 @@ class PortalIT {
         browser.await("Restored");
         assertThat(newest("copy-").resolve("d1/file 1")).hasSize(1317);
         assertThat(newest("copy-").resolve("d2")).doesNotExist();
-    }
-
-    private Path newest(String kind) throws IOException {
-        try (Stream<Path> all = Files.list(tests)) {
-            return all.filter(path -> path.getFileName().toString().startsWith(kind))
-                    .max(Comparator.naturalOrder())
-                    .orElseThrow();
-        }
     }
 
     private void runTest() throws IOException {
@@ -331,7 +269,7 @@ class PortalIT {
             OwnerApi.Judgement said = ada.verdicts("crit").getFirst().judgement();
             OwnerApi.RestoreTest test = said.test();
             assertThat(eve.systems()).isEmpty();
-            assertThat(eve.clients()).isEmpty();
+
             assertThat(eve.history(HistoryApi.Period.MONTH).clients()).isEmpty();
             for (ThrowingCallable call :
                     List.<ThrowingCallable>of(
@@ -371,20 +309,6 @@ class PortalIT {
     private int consoleStatus(String session) {
         return send("https://" + cluster.dr(4) + ":8444/account", "__Host-session=" + session, null)
                 .status();
-    }
-
-    private APIResponse send(String address, String cookie, String form) {
-        RequestOptions options =
-                RequestOptions.create().setMaxRedirects(0).setHeader("Cookie", cookie);
-        return form == null
-                ? browser.page.request().get(address, options)
-                : browser.page
-                        .request()
-                        .post(
-                                address,
-                                options.setHeader(
-                                                "Content-Type", "application/x-www-form-urlencoded")
-                                        .setData(form));
     }
 
     /** Each form that ada has seen, and each page: without a session, without its token, and as eve. */
@@ -456,7 +380,7 @@ class PortalIT {
     private void loseLocal() throws Exception {
         cluster.processes.kill(List.of("l1", "portal"));
         browser.await(browser.page.getByText("The portal does not answer"));
-        startPortal();
+        startPortal("portal", PORTAL);
         browser.await(browser.page.locator("#alarm").getByText("No backup or restore can start"));
         holdfast(0, "failover --force --yes");
         browser.await(browser.page.locator("#alarm").getByText("served from the DR site"));

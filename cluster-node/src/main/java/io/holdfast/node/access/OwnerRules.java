@@ -4,6 +4,8 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.EntryView;
+import io.holdfast.node.api.FindApi;
+import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.JobView;
@@ -11,13 +13,14 @@ import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.jobs.OwnersCopies;
 import io.holdfast.node.record.Owners;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.VersionedResource;
-import io.holdfast.standard.OwnerResource;
+import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Resource;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,7 +30,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -43,9 +45,7 @@ final class OwnerRules {
     static final int JOBS_A_DAY = 60;
 
     private static final int MOST_PIECES = 500;
-    private static final int MOST_DAYS = 366;
-    private static final Pattern COPY =
-            Pattern.compile("(" + OwnerApi.TEST + "|" + OwnerApi.COPY + ")[\\w-]{1,40}");
+    private static final int MOST_DAYS = 31;
 
     private final Caller caller;
     private final ClusterState state;
@@ -63,8 +63,24 @@ final class OwnerRules {
     Object answer(Apis.Call call) {
         return switch (call.name()) {
             // They tell of no client, or are made of the caller's own alone.
-            case "standing", "systems", "changeOwnAccount" -> call.on(node);
-            case "clients" -> node.clients().stream().filter(client -> owns(client.id())).toList();
+            case "standing", "systems", "changeOwnAccount", "settings", "changeSettings" ->
+                    call.on(node);
+            case "messages" -> node.messages(client(argument(call, String.class)).id().toString());
+            case "writeMessage" -> {
+                OwnerApi.Writing writing = argument(call, OwnerApi.Writing.class);
+                yield node.writeMessage(
+                        new OwnerApi.Writing(
+                                client(writing.client()).id().toString(), writing.text()));
+            }
+            case "acknowledge" -> {
+                argument(call, OwnerApi.Acknowledgement.class)
+                        .ids()
+                        .forEach(id -> {
+                            var _ = client(String.valueOf(id));
+                        });
+                yield call.on(node);
+            }
+            case "find" -> versions(argument(call, FindApi.Search.class));
             case "history" -> history(argument(call, HistoryApi.Period.class));
             case "verdicts" -> node.verdicts(client(argument(call, String.class)).id().toString());
             case "pieces" -> pieces(argument(call, Requests.PieceFilter.class));
@@ -110,8 +126,24 @@ final class OwnerRules {
         return own("backup", () -> node.piece(id), PieceView::client);
     }
 
+    /** A restore tells of two clients: its log names the files of the one, and it may be of the time before a hand-over. */
     private JobView job(UUID id) {
-        return own("job", () -> node.job(id), JobView::client);
+        JobView job = own("job", () -> node.job(id), JobView::client);
+        if (job.kind().equals("restore")
+                && !owns(
+                        Owners.sourceOf(
+                                        Identifier.parse(
+                                                job.identifiers().getFirst().input().logical()))
+                                .orElse(job.client()))) {
+            throw none("job");
+        }
+        return job;
+    }
+
+    private FoundView versions(FindApi.Search search) {
+        Resource client = client(search.client());
+        return node.find(
+                new FindApi.Search(search.pattern(), true, client.id().toString(), null, 1));
     }
 
     private <T> T own(String what, Supplier<T> ask, Function<T, @Nullable UUID> client) {
@@ -129,8 +161,8 @@ final class OwnerRules {
 
     private HistoryView history(HistoryApi.Period period) {
         require(
-                period.client() != null || period.days() <= MOST_DAYS,
-                "ask for more than a year of all systems at once");
+                period.days() <= MOST_DAYS,
+                "ask a node for more than a month: the portal has the statistics");
         return node.history(
                 period.client() == null
                         ? period
@@ -176,26 +208,29 @@ final class OwnerRules {
         return node.startBackup(backup);
     }
 
-    /** Agents write as root, so the folder is never the owner's choice: it is where the files were, or a new one in the test folder. */
+    /**
+     * Agents write as root, so the folder is never the owner's choice: it is where the files were, or a new one in the test folder.
+     * Another system must have the same owner, and not only the same person: other people have access to it.
+     */
     private JobView restore(Requests.Restore asked) {
         PieceView piece = piece(asked.piece());
         Resource client = client(asked.targetClient());
+        Resource source = client(piece.client().toString());
+        boolean isOwn = client.equals(source);
         require(
-                client.id().equals(piece.client()) && asked.grant() == null,
-                "restore one system's backup to another");
-        String folder =
-                Owners.of(state, client)
-                        .flatMap(OwnerResource::testFolder)
-                        .map(path -> path + "/")
-                        .orElse(null);
+                asked.grant() == null && Owners.of(state, client).equals(Owners.of(state, source)),
+                "restore one owner's backup to another owner's system");
+        require(
+                isOwn || (OwnersCopies.lends(state, source) && OwnersCopies.lends(state, client)),
+                "restore one system's backup to another without a permit for both");
         String target = asked.targetPath();
         boolean isCopy =
-                folder != null
-                        && target.startsWith(folder)
-                        && COPY.matcher(target.substring(folder.length())).matches()
+                Owners.of(state, client)
+                                .flatMap(owner -> OwnersCopies.nameIn(owner, target))
+                                .isPresent()
                         && Objects.toString(asked.overwrite(), "refuse").equals("refuse");
         require(
-                (isCopy || target.equals(piece.root()))
+                (isCopy || (isOwn && target.equals(piece.root())))
                         && Objects.toString(asked.from(), "").isEmpty()
                         && !asked.numericOwners(),
                 "restore to any place but where the files were, or a new folder in the test folder");
@@ -224,9 +259,7 @@ final class OwnerRules {
                                 .orElseThrow(() -> refusal("start a job without a signature")),
                         client.id());
         List<JobRecord> others =
-                state.jobs().stream()
-                        .filter(job -> job.client().equals(client.id()) && !job.id().equals(id))
-                        .toList();
+                state.jobsOf(client.id()).stream().filter(job -> !job.id().equals(id)).toList();
         if (others.stream()
                 .anyMatch(job -> job.state() == JobState.OPEN && job.kind().equals(kind))) {
             throw busy(

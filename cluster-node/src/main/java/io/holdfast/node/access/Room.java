@@ -9,6 +9,7 @@ import io.holdfast.standard.Resource;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * is always taken, and so is what administrators and schedules add.
  */
 final class Room {
-    /** Of all resources but verdicts, which have a bound of their own, by {@link #weight}: some 12,000 clients. */
+    /** Of all resources but those of data owners and users, which have bounds of their own, by {@link #weight}: some 12,000 clients. */
     static final long RESOURCES = 32 << 20;
 
     /** Of the identifiers of all jobs, in characters: thrice what the usual ones take. */
@@ -26,6 +27,13 @@ final class Room {
 
     /** Jobs that name no more than this cannot fill the record, which forgets the oldest. */
     private static final int USUAL_CHARS = 500;
+
+    private static final Set<Resource.Type> APART =
+            Set.of(
+                    Resource.Type.VERDICT,
+                    Resource.Type.OWNER,
+                    Resource.Type.OWNER_NOTE,
+                    Resource.Type.ACCOUNT);
 
     private Room() {}
 
@@ -44,7 +52,7 @@ final class Room {
                 && more
                                 + state.resources().stream()
                                         .map(VersionedResource::resource)
-                                        .filter(r -> r.type() != Resource.Type.VERDICT)
+                                        .filter(r -> !APART.contains(r.type()))
                                         .mapToLong(Room::weight)
                                         .sum()
                         > RESOURCES) {

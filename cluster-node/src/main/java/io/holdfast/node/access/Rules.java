@@ -15,6 +15,7 @@ import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
@@ -48,6 +49,12 @@ final class Rules {
         whole(Permission.REVOKE, "deleteAccount");
         somewhere(VIEW, "systems", (reach, call) -> call.on(reach.api()));
         scoped(VIEW, "verdicts", String.class, (r, client) -> r.forClient(client).verdicts(client));
+        scoped(VIEW, "messages", String.class, (r, client) -> r.forClient(client).messages(client));
+        scoped(
+                BACK_UP,
+                "writeMessage",
+                OwnerApi.Writing.class,
+                (r, writing) -> r.forClient(writing.client()).writeMessage(writing));
     }
 
     /** Sums cannot be narrowed afterwards: the first two are made of the caller's clients alone. */

@@ -122,6 +122,33 @@ final class Channels implements Post {
         };
     }
 
+    /** To an address of a data owner's choice. It is checked here, once more, so that no caller can forget it. */
+    void deliver(Resource resource, String to, OwnerLetter letter) throws IOException {
+        AlertResource alert = AlertResource.of(resource);
+        String place =
+                alert.allowing(to)
+                        .orElseThrow(() ->
+                                new IOException("the backup team does not allow that address"));
+        if (place.endsWith("/")) {
+            var _ =
+                    post(
+                            to,
+                            letter.id(),
+                            switch (alert.via()) {
+                                case SLACK -> letter.slack();
+                                case TEAMS -> letter.teams();
+                                case MAIL, WEBHOOK, PROGRAM -> letter.json();
+                            });
+            return;
+        }
+        AlertResource.Mail team = alert.mail().orElseThrow();
+        var own =
+                new AlertResource.Mail(
+                        List.of(to), team.from(), team.smtp(), team.tls(), team.user());
+        String secret = secret(resource);
+        var _ = inTime("the mail server", secret, () -> Smtp.send(own, secret, tls(), letter));
+    }
+
     /** Of the answer only the status is read, and no redirection is followed: either could give the URL away. */
     private Optional<String> post(String secret, UUID id, Json body) throws IOException {
         AlertSecret.Hook hook;

@@ -11,8 +11,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import java.util.stream.Gatherers;
-import java.util.stream.Stream;
 
 /**
  * One message, and its forms. Pure. Each form is bounded, and says what it leaves out; none is read as markup.
@@ -31,16 +29,14 @@ record Letter(
         List<Notice> news,
         List<Notice> over,
         int still,
-        boolean whole) {
+        boolean whole)
+        implements Sendable {
     private static final int MOST_LINES = 60;
 
     /** Teams takes 28 kB, with all that stands around the lines. */
     private static final int MOST_BYTES = 18_000;
 
     private static final int MOST_ITEMS = 1_000;
-
-    /** Slack takes 3,000 characters in a block, and 50 blocks. */
-    private static final int LINES_OF_BLOCK = 2;
 
     Letter {
         cluster = Notice.harmless(cluster);
@@ -59,7 +55,8 @@ record Letter(
     }
 
     /** Made of kinds and names alone, never of what a client has said. */
-    String subject() {
+    @Override
+    public String subject() {
         List<Notice> about = news.isEmpty() ? over : news;
         return "[Holdfast "
                 + cluster
@@ -74,7 +71,8 @@ record Letter(
                                         : ""));
     }
 
-    List<String> lines() {
+    @Override
+    public List<String> lines() {
         List<String> lines = new ArrayList<>();
         Map<String, Integer> left = new TreeMap<>();
         int bytes = 0;
@@ -109,12 +107,9 @@ record Letter(
         return lines;
     }
 
-    String text() {
-        return String.join("\n", lines()) + "\n";
-    }
-
     /** For programs. */
-    Json json() {
+    @Override
+    public Json json() {
         return Json.object()
                 .put("id", id)
                 .put("cluster", cluster)
@@ -150,51 +145,5 @@ record Letter(
                                                 "next",
                                                 n.next())))
                         .toList());
-    }
-
-    /** Blocks of plain text. */
-    Json slack() {
-        List<Json.Obj> blocks =
-                titled().gather(Gatherers.windowFixed(LINES_OF_BLOCK))
-                        .map(some ->
-                                typed("plain_text")
-                                        .put("text", String.join("\n", some))
-                                        .put("emoji", false)
-                                        .build())
-                        .map(text -> typed("section").put("text", text).build())
-                        .toList();
-        return Json.object()
-                .put("text", subject())
-                .put("mrkdwn", false)
-                .put("unfurl_links", false)
-                .put("blocks", Json.array(blocks))
-                .build();
-    }
-
-    /** An Adaptive Card of text runs, which unlike text blocks know no Markdown. */
-    Json teams() {
-        List<Json.Obj> body =
-                titled().map(line -> typed("TextRun").put("text", line).build())
-                        .map(run ->
-                                typed("RichTextBlock")
-                                        .put("inlines", Json.array(List.of(run)))
-                                        .build())
-                        .toList();
-        Json card =
-                typed("AdaptiveCard").put("version", "1.2").put("body", Json.array(body)).build();
-        Json attachment =
-                Json.object()
-                        .put("contentType", "application/vnd.microsoft.card.adaptive")
-                        .put("content", card)
-                        .build();
-        return typed("message").put("attachments", Json.array(List.of(attachment))).build();
-    }
-
-    private Stream<String> titled() {
-        return Stream.concat(Stream.of(subject()), lines().stream());
-    }
-
-    private static Json.Builder typed(String type) {
-        return Json.object().put("type", type);
     }
 }

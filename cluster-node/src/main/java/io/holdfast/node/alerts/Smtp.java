@@ -35,7 +35,7 @@ final class Smtp {
     private Smtp() {}
 
     /** Blocks until it is done, or its virtual thread is interrupted. @return who was refused, when others were not */
-    static Optional<String> send(Mail mail, String password, SSLContext tls, Letter letter)
+    static Optional<String> send(Mail mail, String password, SSLContext tls, Sendable letter)
             throws IOException, MessagingException {
         Session session = session(mail, password, tls);
         MimeMessage message = new MimeMessage(session);

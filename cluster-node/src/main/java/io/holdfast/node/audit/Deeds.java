@@ -54,6 +54,8 @@ final class Deeds {
                     Map.entry("auditPart", "export audit log"),
                     Map.entry("putAccount", "set account"),
                     Map.entry("judge", "judge restore test"),
+                    Map.entry("acknowledge", "answer hand-over"),
+                    Map.entry("changeSettings", "change own settings"),
                     Map.entry("deleteAccount", "remove account"),
                     Map.entry("collect", "collect garbage"),
                     Map.entry("verify", "verify stores"),
@@ -93,6 +95,7 @@ final class Deeds {
                     "hosts",
                     "pieces",
                     "ids",
+                    "text",
                     "rights",
                     "role");
 
@@ -219,7 +222,7 @@ final class Deeds {
                                 + " of "
                                 + test.point(),
                         "root " + test.root(),
-                        "signature " + verdict.proof().signature(),
+                        "signature " + Objects.requireNonNull(verdict.proof()).signature(),
                         "comment: " + said.comment()));
     }
 

@@ -20,6 +20,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -78,6 +79,10 @@ final class PortalCommand implements Callable<Integer> {
         return "https://" + portal.info().get(ADDRESS);
     }
 
+    static List<String> addresses(ClusterClient cluster) {
+        return all(cluster).stream().map(PortalCommand::address).toList();
+    }
+
     /** Where data owners are sent: to the first portal by name. */
     static String address(ClusterClient cluster) {
         return all(cluster).stream()
@@ -120,6 +125,12 @@ final class PortalCommand implements Callable<Integer> {
                 description = "A new one, to be carried to that host.")
         private @Nullable Path folder;
 
+        @Option(
+                names = "--renew",
+                description =
+                        "The portal is there, and gets a new certificate: put the new folder's identity in the place of its old one, and start it again.")
+        private boolean renew;
+
         @Mixin private Members members = new Members();
 
         @Override
@@ -136,12 +147,19 @@ final class PortalCommand implements Callable<Integer> {
                                 + " is a node's host: browsers would send this portal the cookies of that node's console.",
                         "Give the portal a name or an address of its own.");
             }
-            if (all(cluster).stream().anyMatch(portal -> portal.name().equals(name))) {
+            Optional<ResourceView> old =
+                    all(cluster).stream().filter(portal -> portal.name().equals(name)).findFirst();
+            if (old.isEmpty() && renew) {
+                throw new Problem(
+                        ExitCode.FAILED,
+                        "There is no portal " + name + ".",
+                        "See: holdfast portal list.");
+            }
+            if (old.isPresent() && !renew) {
                 throw new Problem(
                         ExitCode.FAILED,
                         "There is a portal " + name + " already.",
-                        "Choose another name, or revoke that one first: holdfast portal revoke "
-                                + name);
+                        "Choose another name. For a new certificate, add --renew.");
             }
             if (ClusterFiles.isOccupied(home)) {
                 throw new Problem(
@@ -170,7 +188,7 @@ final class PortalCommand implements Callable<Integer> {
                             own.chain().getFirst().getNotAfter().toInstant().toString());
             ResourceView listed =
                     new ResourceView(
-                            Jobs.newId(),
+                            old.map(ResourceView::id).orElseGet(Jobs::newId),
                             -1,
                             "",
                             "",
@@ -198,7 +216,12 @@ final class PortalCommand implements Callable<Integer> {
                             + name
                             + " is made, for "
                             + address(listed)
-                            + ". Carry its folder to that host, and start it there: holdfast portal --config "
+                            + (renew
+                                    ? ". Put "
+                                            + home.resolve("identity")
+                                            + " in the place of its old identity"
+                                    : ". Carry its folder to that host")
+                            + ", and start it there: holdfast portal --config "
                             + file
                             + "\n");
             return ExitCode.DONE;

@@ -12,38 +12,54 @@ import java.security.SecureRandom;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Single sign-on by OpenID Connect. */
 @Command(
         name = "sso",
-        description = "Single sign-on to the web console, by OpenID Connect.",
+        description = "Single sign-on to the web console and to the portals, by OpenID Connect.",
         subcommands = {SsoCommand.Change.class, SsoCommand.Show.class, SsoCommand.Remove.class},
         footer = {"", "Example: holdfast sso show"})
 final class SsoCommand {
-    private static Optional<ResourceView> recorded(ClusterClient cluster) {
+    /** The option that says for whom. */
+    static final class Door {
+        @Option(
+                names = "--portal",
+                description =
+                        "For data owners at the portals, and not for the console. They need a client of their own at the provider.")
+        private boolean portal;
+    }
+
+    private static Optional<ResourceView> recorded(ClusterClient cluster, boolean portal) {
         return cluster.read(api -> api.resources(Resource.Type.SIGN_ON.word())).stream()
-                .filter(r -> r.name().equals(SignOn.NAME))
+                .filter(r -> r.name().equals(SignOn.name(portal)))
                 .findFirst();
     }
 
-    static ResourceView required(ClusterClient cluster) {
-        return recorded(cluster)
+    static ResourceView required(ClusterClient cluster, boolean portal) {
+        return recorded(cluster, portal)
                 .orElseThrow(() ->
                         new Problem(
                                 ExitCode.FAILED,
-                                "This cluster has no single sign-on.",
+                                portal
+                                        ? "The portals have no single sign-on."
+                                        : "This cluster has no single sign-on.",
                                 "See: holdfast sso set --help"));
     }
 
-    private static String text(SignOn provider, ClusterClient cluster) {
+    private static String text(SignOn provider, ClusterClient cluster, boolean portal) {
+        Stream<String> doors =
+                portal
+                        ? PortalCommand.addresses(cluster).stream()
+                        : cluster.context().nodes().stream().map(n -> Pass.console(n.rest()));
         return "People sign in at %s, where this cluster is client %s. They are known by the claim %s.%nAllow these redirect addresses there, under the names that browsers use:%n"
                         .formatted(provider.issuer(), provider.client(), provider.nameClaim())
-                + cluster.context().nodes().stream()
-                        .map(n -> "  " + Pass.console(n.rest()) + SignOn.WAY_BACK + "\n")
+                + doors.map(door -> "  " + door + SignOn.WAY_BACK + "\n")
                         .collect(Collectors.joining())
                 + "Let somebody in: holdfast user add NAME --role ROLE --sso WHO\n";
     }
@@ -100,6 +116,8 @@ final class SsoCommand {
                         "The authority that certifies the provider, in PEM. Default: a public one.")
         private @Nullable Path authority;
 
+        @Mixin private Door door = new Door();
+
         @Override
         int run(ClusterClient cluster, Output output) throws IOException {
             String pem = authority == null ? "" : Pem.text(Pem.readCertificates(authority));
@@ -110,6 +128,14 @@ final class SsoCommand {
                         "Name a file with the provider's authority alone.");
             }
             SignOn open = new SignOn(issuer, client, "", nameClaim, keyClaim, pem);
+            if (recorded(cluster, !door.portal)
+                    .filter(other -> SignOn.of(other.info()).isSameClient(open))
+                    .isPresent()) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "Console and portals must not be the same client of the provider: a stolen portal could catch an administrator's code.",
+                        "Make another client there, and name it with --client-id.");
+            }
             Accounts accounts = new Accounts(cluster);
             SignOn next =
                     secretFile == null
@@ -118,17 +144,19 @@ final class SsoCommand {
                                     Accounts.secret(secretFile),
                                     accounts.nodesKey(),
                                     new SecureRandom());
-            Optional<ResourceView> old = recorded(cluster);
+            Optional<ResourceView> old = recorded(cluster, door.portal);
             ResourceView view =
                     ResourceView.of(
-                            next.toResource(old.map(ResourceView::id).orElseGet(Jobs::newId)), -1);
+                            next.toResource(
+                                    old.map(ResourceView::id).orElseGet(Jobs::newId), door.portal),
+                            -1);
             Saved<ResourceView> saved = cluster.write(api -> api.putResource(view));
             boolean another =
                     old.filter(o -> !SignOn.of(o.info()).binding().equals(next.binding()))
                             .isPresent();
             output.saved(
                     saved.with(saved.result().without(SignOn.SECRET)),
-                    text(next, cluster)
+                    text(next, cluster, door.portal)
                             + (another
                                     ? "Users of the provider before cannot sign in until: holdfast user set NAME --sso WHO"
                                     : ""));
@@ -142,10 +170,12 @@ final class SsoCommand {
             description = "Show the provider, and what it has to know.",
             footer = {"", "Example: holdfast sso show --json"})
     static final class Show extends ApiCommand {
+        @Mixin private Door door = new Door();
+
         @Override
         int run(ClusterClient cluster, Output output) {
-            ResourceView view = required(cluster);
-            output.result(view, text(SignOn.of(view.info()), cluster));
+            ResourceView view = required(cluster, door.portal);
+            output.result(view, text(SignOn.of(view.info()), cluster, door.portal));
             return ExitCode.DONE;
         }
     }
@@ -156,9 +186,11 @@ final class SsoCommand {
             description = "Turn single sign-on off. Its users stay, and cannot sign in again.",
             footer = {"", "Example: holdfast sso remove"})
     static final class Remove extends ApiCommand {
+        @Mixin private Door door = new Door();
+
         @Override
         int run(ClusterClient cluster, Output output) {
-            UUID id = required(cluster).id();
+            UUID id = required(cluster, door.portal).id();
             output.saved(
                     cluster.write(api -> api.deleteResource(id)),
                     "Single sign-on is off. Open sessions go on; to end them: holdfast user remove NAME");

@@ -67,12 +67,7 @@ final class UserCommand {
             SecureRandom random = new SecureRandom();
             Account account = fresh.account();
             boolean isOwner = account.isOwner();
-            if (isOwner && who != null) {
-                throw new Problem(
-                        ExitCode.USAGE,
-                        "The portal has no single sign-on.",
-                        "Leave --sso out: a data owner chooses a password.");
-            }
+
             String door = isOwner ? PortalCommand.address(cluster) : Pass.console(accounts.best());
             Map<String, Object> result = new LinkedHashMap<>();
             result.put("user", account.name());
@@ -80,7 +75,7 @@ final class UserCommand {
             String text = "Sign in at " + door;
             if (who != null) {
                 String person = who;
-                SignOn provider = provider(cluster, accounts, account.name(), person);
+                SignOn provider = provider(cluster, accounts, account.name(), person, isOwner);
                 if (provider.keyClaim().isEmpty()) {
                     account =
                             provider.lock(
@@ -128,7 +123,11 @@ final class UserCommand {
         }
 
         private SignOn provider(
-                ClusterClient cluster, Accounts accounts, String name, String person) {
+                ClusterClient cluster,
+                Accounts accounts,
+                String name,
+                String person,
+                boolean isOwner) {
             if (passwordFile != null || person.isBlank()) {
                 throw new Problem(
                         ExitCode.USAGE,
@@ -136,13 +135,16 @@ final class UserCommand {
                         "For the day when the provider is down, add a second user.");
             }
             if (accounts.users().stream()
-                    .anyMatch(u -> !u.name().equals(name) && person.equalsIgnoreCase(u.signOn()))) {
+                    .anyMatch(u ->
+                            !u.name().equals(name)
+                                    && person.equalsIgnoreCase(u.signOn())
+                                    && Rights.parse(u.rights()).isOwner() == isOwner)) {
                 throw new Problem(
                         ExitCode.FAILED,
                         "Another user signs in as " + person + ".",
                         "See: holdfast user list --json");
             }
-            return SignOn.of(SsoCommand.required(cluster).info());
+            return SignOn.of(SsoCommand.required(cluster, isOwner).info());
         }
     }
 

@@ -17,8 +17,19 @@ import java.util.stream.Collectors;
  * @param identity its folder of keys
  * @param https the folder that may hold the company's certificate for browsers
  * @param nodes the REST API of some nodes of both sites; they tell of the others
+ * @param data the folder of its embedded database
+ * @param mariaDb there when that has its statistics instead
  */
-public record PortalConfig(Endpoint listen, Path identity, Path https, List<Endpoint> nodes) {
+public record PortalConfig(
+        Endpoint listen,
+        Path identity,
+        Path https,
+        List<Endpoint> nodes,
+        Path data,
+        Optional<MariaDb> mariaDb) {
+    /** A database of the portal's own; the first line of the file is the user's password. */
+    public record MariaDb(String url, String user, Path passwordFile) {}
+
     /** Where a portal listens unless it is told otherwise. */
     public static final int PORT = 8686;
 
@@ -55,6 +66,10 @@ public record PortalConfig(Endpoint listen, Path identity, Path https, List<Endp
         Optional<Endpoint> listen = root.value("listen", true, ADDRESS, PortalConfig::address);
         Optional<String> identity = root.text("identity", true, "a folder");
         List<String> nodes = root.list("nodes", true, ADDRESS, text -> address(text).isPresent());
+        Optional<MariaDb> mariaDb =
+                root.has("mariadb")
+                        ? mariaDb(root.section("mariadb", true), file)
+                        : Optional.empty();
         root.end();
         if (!problems.isEmpty()) {
             throw new ConfigException(file.toString(), problems);
@@ -63,7 +78,25 @@ public record PortalConfig(Endpoint listen, Path identity, Path https, List<Endp
                 listen.orElseThrow(),
                 file.resolveSibling(identity.orElseThrow()),
                 file.resolveSibling("https"),
-                nodes.stream().map(Endpoint::parse).toList());
+                nodes.stream().map(Endpoint::parse).toList(),
+                file.resolveSibling("data"),
+                mariaDb);
+    }
+
+    private static Optional<MariaDb> mariaDb(YamlSection section, Path file) {
+        Optional<String> url =
+                section.value(
+                        "url",
+                        true,
+                        "jdbc:mariadb://HOST:PORT/DATABASE",
+                        text -> Optional.of(text).filter(_ -> text.startsWith("jdbc:mariadb://")));
+        Optional<String> user = section.text("user", true, "the database's user");
+        Optional<String> password =
+                section.text("passwordFile", true, "a file whose first line is the password");
+        section.end();
+        return url.flatMap(u ->
+                user.flatMap(
+                        who -> password.map(p -> new MariaDb(u, who, file.resolveSibling(p)))));
     }
 
     private static Optional<Endpoint> address(String text) {

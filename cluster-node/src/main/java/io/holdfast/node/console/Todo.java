@@ -47,6 +47,12 @@ public record Todo(String text, String button, String page) {
         if (JOB.matcher(need.next()).matches()) {
             return new Todo(text, "See why", "/jobs/" + last(need.next()));
         }
+        if (need.kind().matches("not-certified|owner-asks")) {
+            return new Todo(
+                    text,
+                    "Read and answer",
+                    Links.to("/do/owner/messages", "0", need.subject().substring(CLIENT.length())));
+        }
         if (need.subject().startsWith(CLIENT)) {
             return new Todo(
                     text,

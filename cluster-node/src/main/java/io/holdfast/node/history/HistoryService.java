@@ -53,13 +53,16 @@ public final class HistoryService implements HistoryApi {
     /** These take 16 MB; the days of more are read each time. */
     private static final int REMEMBERED_CLIENTS = 3_000;
 
+    /** Of so many clients, nothing is worked out for the others. */
+    private static final int FEW = 200;
+
     private final Site site;
     private final Supplier<ClusterState> record;
     private final Function<Endpoint, CatalogHistory> catalogs;
     private final Supplier<List<StatusView.Store>> stores;
     private final Supplier<Predicate<JobRecord>> proven;
     private final Predicate<ClusterState> forgottenProven;
-    private final Supplier<Stream<Fact>> heard;
+    private final Function<RecordView, Stream<Fact>> heard;
     private final InstantSource clock;
     private final Map<Long, ReadDay> remembered = new ConcurrentHashMap<>();
 
@@ -79,7 +82,7 @@ public final class HistoryService implements HistoryApi {
             Supplier<List<StatusView.Store>> stores,
             Supplier<Predicate<JobRecord>> proven,
             Predicate<ClusterState> forgottenProven,
-            Supplier<Stream<Fact>> heard,
+            Function<RecordView, Stream<Fact>> heard,
             InstantSource clock) {
         this.heard = heard;
         this.site = site;
@@ -98,7 +101,7 @@ public final class HistoryService implements HistoryApi {
             Peers peers,
             Supplier<List<StatusView.Store>> stores,
             Protector protector,
-            Supplier<Stream<Fact>> heard,
+            Function<RecordView, Stream<Fact>> heard,
             InstantSource clock) {
         return new HistoryService(
                 site,
@@ -119,13 +122,15 @@ public final class HistoryService implements HistoryApi {
                     "Not a period: " + period.days() + " days",
                     "Ask for 1 to " + Period.MOST_DAYS);
         }
-        RecordView lookup = lookup();
+        RecordView seen = lookup();
         Instant now = clock.instant();
         List<RecordView.Client> clients =
-                (period.client() == null
-                                ? lookup.clients()
-                                : List.of(lookup.client(period.client())))
-                        .stream().filter(client -> isVisible(lookup.state(), client.id())).toList();
+                (period.client() == null ? seen.clients() : List.of(seen.client(period.client())))
+                        .stream().filter(client -> isVisible(seen.state(), client.id())).toList();
+        RecordView lookup =
+                clients.size() <= FEW
+                        ? seen.only(clients.stream().map(RecordView.Client::id).toList())
+                        : seen;
         Set<Endpoint> silent = new LinkedHashSet<>();
         CompletableFuture<Optional<Tally>> summing =
                 CompletableFuture.supplyAsync(
@@ -140,8 +145,8 @@ public final class HistoryService implements HistoryApi {
                         lookup,
                         proven.get(),
                         forgottenProven.test(lookup.state()),
-                        pieces(lookup),
-                        heard.get(),
+                        pieces(lookup, few(clients)),
+                        heard.apply(lookup),
                         now);
         Optional<Tally> sums = summing.join();
         Tally tally = sums.orElseGet(() -> new Tally(clients, 0, 0));
@@ -186,7 +191,7 @@ public final class HistoryService implements HistoryApi {
 
     /** Refuses while this node has no record: that is not a cluster without clients. */
     private RecordView lookup() {
-        RecordView lookup = RecordView.in(record.get());
+        RecordView lookup = Owners.seen(record.get());
         var _ = lookup.mbr();
         return lookup;
     }
@@ -217,16 +222,27 @@ public final class HistoryService implements HistoryApi {
         long micros = now.toEpochMilli() * 1000;
         long today = CatalogHistory.day(micros);
         Tally tally = new Tally(clients, today, days);
-        if (clients.size() == 1) {
-            database.sums(clients.getFirst().id(), tally.firstDay()).forEach(tally::addDay);
+        if (clients.isEmpty()) {
+            return tally;
+        }
+        if (clients.size() == 1 || (clients.size() <= FEW && days <= REMEMBERED_DAYS)) {
+            database.sums(few(clients), tally.firstDay()).forEach(tally::addDay);
         } else {
             for (var day : database.digests(tally.firstDay()).entrySet()) {
                 sums(database, day.getKey(), day.getValue()).forEach(tally::addDay);
                 remembered.keySet().removeIf(old -> old <= today - REMEMBERED_DAYS);
             }
         }
-        database.sumsSince(micros - CatalogHistory.DAY_MICROS).forEach(tally::addLast24h);
+        database.sumsSince(micros - CatalogHistory.DAY_MICROS, few(clients))
+                .forEach(tally::addLast24h);
         return tally;
+    }
+
+    /** Their ids; none when they are many. */
+    private static List<String> few(List<RecordView.Client> clients) {
+        return clients.size() > FEW
+                ? List.of()
+                : clients.stream().map(client -> client.id().toString()).toList();
     }
 
     private List<HistorySum> sums(CatalogHistory database, long day, long digest)
@@ -242,12 +258,12 @@ public final class HistoryService implements HistoryApi {
     }
 
     /** Of all catalogs of the nearest site; empty when one is silent. */
-    private Optional<Map<String, ClientPieces>> pieces(RecordView lookup) {
+    private Optional<Map<String, ClientPieces>> pieces(RecordView lookup, List<String> only) {
         List<Endpoint> all = Peers.at(lookup, lookup.catalogAddresses(), nearest(lookup));
         if (all.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(Catalogs.ask(all, at -> catalogs.apply(at).piecesByClient()))
+        return Optional.of(Catalogs.ask(all, at -> catalogs.apply(at).piecesByClient(only)))
                 .filter(asked -> asked.silent().isEmpty())
                 .map(asked ->
                         asked.found().stream()

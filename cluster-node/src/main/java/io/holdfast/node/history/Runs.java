@@ -2,11 +2,14 @@ package io.holdfast.node.history;
 
 import io.holdfast.catalog.proto.v1.HistoryRun;
 import io.holdfast.catalog.proto.v1.HistoryRun.Outcome;
+import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.Scheduler;
+import io.holdfast.node.record.Owners;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.view.ScheduledBackups;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Uuid7;
 import java.time.Instant;
@@ -21,10 +24,14 @@ import java.util.stream.Stream;
 final class Runs {
     private Runs() {}
 
-    /** How a job counts. A restore does not, nor a backup that runs or goes on as another job. */
+    /** How a job counts. A dry run does not, nor a restore that was stopped, nor a backup that runs or goes on as another job. */
     static Optional<Outcome> outcome(JobRecord job) {
         if (!job.kind().equals("backup")) {
-            return Optional.empty();
+            boolean ended = job.state().isComplete() || job.state() == JobState.FAILED;
+            return job.kind().equals("restore") && ended && !JobPlanner.isDryRun(job.job())
+                    ? Optional.of(
+                            job.state().isComplete() ? Outcome.RESTORED : Outcome.RESTORE_FAILED)
+                    : Optional.empty();
         }
         return switch (job.state()) {
             case OPEN, CHECKPOINTED -> Optional.empty();
@@ -44,8 +51,10 @@ final class Runs {
     }
 
     static HistoryRun of(JobRecord job, Outcome outcome) {
-        return run(job.client(), job.id(), job.openedMicros(), outcome)
-                .setStoredBytes(job.totals().bytesStored())
+        return run(Owners.sourceOf(job), job.id(), job.openedMicros(), outcome)
+                .setStoredBytes(job.kind().equals("backup") ? job.totals().bytesStored() : 0)
+                .setMillis(Math.max(1, job.workMillis()))
+                .setBytes(job.totals().sourceBytes())
                 .build();
     }
 

@@ -14,7 +14,6 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.SealedPiece;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Resource;
-import io.holdfast.standard.Site;
 import io.holdfast.standard.TagRule;
 import java.io.IOException;
 import java.security.PrivateKey;
@@ -56,10 +55,7 @@ public record Granting(
                         new Granting(
                                 view,
                                 api.sealedPiece(piece),
-                                Arrays.stream(Site.values())
-                                        .flatMap(site -> RecordedKey.of(client, site).stream())
-                                        .map(RecordedKey::key)
-                                        .toList(),
+                                RecordedKey.all(client),
                                 resources(api, Resource.Type.DOMAIN_KEY)
                                         .map(DomainKeyResource::of)
                                         .toList()));

@@ -10,7 +10,9 @@ import java.security.spec.X509EncodedKeySpec;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The public key of a client's agent at a site, as the record has it: a free field {@code agentKey.local} or
@@ -54,6 +56,14 @@ public record RecordedKey(Instant since, PublicKey key) {
                     "a time and a public key; enrol the client anew: holdfast client enrol "
                             + client.name());
         }
+    }
+
+    /** The keys of a client's agents at all sites. */
+    public static List<PublicKey> all(Resource client) {
+        return Stream.of(Site.values())
+                .flatMap(site -> of(client, site).stream())
+                .map(RecordedKey::key)
+                .toList();
     }
 
     /** The field's value. */

@@ -5,6 +5,7 @@ import io.holdfast.agent.pki.Pem;
 import io.holdfast.chunk.KeySlot;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.node.api.AccountView.Way;
+import io.holdfast.node.api.PortalApi;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
@@ -23,7 +24,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The typed view of the one resource of type {@code sign-on}: the OpenID Connect provider that people sign in with.
+ * The typed view of a resource of type {@code sign-on}: the OpenID Connect provider that people sign in with. The console has
+ * one, and the portals another.
  *
  * @param issuer as the provider writes it in its tokens
  * @param client what the provider calls this cluster
@@ -39,14 +41,12 @@ public record SignOn(
         String nameClaim,
         String keyClaim,
         String authority) {
-    /** The name of the resource. */
-    public static final String NAME = "provider";
 
     /** The field that is never listed. */
     public static final String SECRET = "secret";
 
-    /** The path of the console to which the provider sends people back. */
-    public static final String WAY_BACK = "/login/sso/back";
+    /** The path of the console, and of a portal, to which the provider sends people back. */
+    public static final String WAY_BACK = PortalApi.Trip.WAY_BACK;
 
     /** Checks the fields. */
     public SignOn {
@@ -87,8 +87,18 @@ public record SignOn(
                 info.getOrDefault("authority", ""));
     }
 
+    /** The name of the portals' resource, or else of the console's. */
+    public static String name(boolean atPortal) {
+        return atPortal ? "portal" : "provider";
+    }
+
+    /** Whether a code for the one would do for the other. A stolen portal could then catch an administrator's. */
+    public boolean isSameClient(SignOn other) {
+        return issuer.equals(other.issuer) && client.equals(other.client);
+    }
+
     /** The resource of this view. */
-    public Resource toResource(UUID id) {
+    public Resource toResource(UUID id, boolean atPortal) {
         Map<String, String> info =
                 Map.of(
                         "issuer",
@@ -104,7 +114,14 @@ public record SignOn(
                         "authority",
                         authority);
         return new Resource(
-                id, "", "", NAME, Resource.Type.SIGN_ON, info, Optional.empty(), Map.of());
+                id,
+                "",
+                "",
+                name(atPortal),
+                Resource.Type.SIGN_ON,
+                info,
+                Optional.empty(),
+                Map.of());
     }
 
     /** Whether people are known by their mail address, which has to be verified, and whose case does not count. */

@@ -86,7 +86,8 @@ final class JobEnds {
                         totals.getBytesRead(),
                         totals.getBytesNew(),
                         totals.getBytesStored(),
-                        outcome.getWarnings());
+                        outcome.getWarnings(),
+                        AgentWords.count(outcome.getAsideMillis()));
         if (!state.isComplete() || !job.kind().equals("backup")) {
             commit(
                     new Command.JobEnded(

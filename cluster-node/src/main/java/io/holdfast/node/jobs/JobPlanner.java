@@ -257,7 +257,7 @@ public final class JobPlanner {
         if (numericOwners) {
             params.add(NUMERIC_OWNERS);
         }
-        if (Owners.jobId(job, target.id()).equals(job) && !folder.equals(row.root())) {
+        if (Owners.haveAsked(job, target.id()) && !folder.equals(row.root())) {
             // A data owner's copy would bring back, for all users, programs that were mended since.
             params.add(UNPRIVILEGED);
         }

@@ -108,9 +108,10 @@ public record RecoveryTime(Duration target, Optional<Measured> measured) {
                 Math.max(
                         (double) all.sourceBytes() / wrote.bytesRead(),
                         wrote.files() == 0 ? 0 : (double) all.files() / wrote.files());
-        long took = restore.endedMicros() - restore.openedMicros();
+
         return new Measured(
-                Duration.ofMillis(Math.round(took / 1e3 * times)), restore.openedMicros());
+                Duration.ofMillis(Math.round(restore.workMillis() * times)),
+                restore.openedMicros());
     }
 
     /** Whether a restore is known to take longer than the policy allows. */

@@ -3,6 +3,7 @@ package io.holdfast.node.people;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Audit;
 import io.holdfast.node.api.DisasterApi;
+import io.holdfast.node.api.FeedApi;
 import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.PortalApi;
 import io.holdfast.node.api.StandingView;
@@ -19,17 +20,22 @@ public final class PortalDesks implements Portals {
     private final OpenSessions sessions;
     private final SignIns signIns;
     private final OwnAccount accounts;
+    private final SingleSignOn provider;
     private final DisasterApi node;
+    private final FeedApi feed;
 
     /** @param rest where this process reaches the node's own REST API */
-    public PortalDesks(OpenSessions sessions, Audit audit, DisasterApi node, Endpoint rest) {
+    public PortalDesks(
+            OpenSessions sessions, Audit audit, DisasterApi node, FeedApi feed, Endpoint rest) {
         this.sessions = sessions;
         this.signIns = new SignIns(sessions, audit, true);
         this.accounts =
                 new OwnAccount(
                         signIns,
                         (session, change) -> session.client(rest).api().changeOwnAccount(change));
+        this.provider = new SingleSignOn(signIns);
         this.node = node;
+        this.feed = feed;
     }
 
     private Optional<Session> find(String cookie) {
@@ -103,7 +109,33 @@ public final class PortalDesks implements Portals {
                     Stream.of(view.active(), view.passive())
                             .flatMap(side -> side.nodes().stream())
                             .map(StandingView.Node::address)
-                            .toList());
+                            .toList(),
+                    provider.host().orElse(null));
+        }
+
+        @Override
+        public Roster roster() {
+            return feed.roster();
+        }
+
+        @Override
+        public Page runs(Ask ask) {
+            return feed.runs(ask);
+        }
+
+        @Override
+        public Departure leave(Trip trip) {
+            SingleSignOn.Departure to =
+                    judged(() -> provider.leave(trip.portal(), trip.back(), browser()));
+            return new Departure(to.address(), to.trip());
+        }
+
+        @Override
+        public Arrival arrive(Trip trip) {
+            SingleSignOn.Arrival came =
+                    judged(() ->
+                            provider.arrive(trip.ticket(), trip.state(), trip.code(), browser()));
+            return new Arrival(entry(came::in), came.back());
         }
 
         @Override
@@ -131,7 +163,11 @@ public final class PortalDesks implements Portals {
         public Self self() {
             Session session = session();
             return new Self(
-                    session.name(), session.csrf(), session.way(), accounts.sparesLeft(session));
+                    session.name(),
+                    session.csrf(),
+                    session.way(),
+                    accounts.sparesLeft(session),
+                    sessions.register.dates(session.name()));
         }
 
         @Override

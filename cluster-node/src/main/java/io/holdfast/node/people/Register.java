@@ -1,5 +1,6 @@
 package io.holdfast.node.people;
 
+import io.holdfast.node.api.Dates;
 import io.holdfast.node.init.Account;
 import io.holdfast.node.init.SignOn;
 import io.holdfast.standard.Mbr;
@@ -21,8 +22,11 @@ public interface Register {
     /** All accounts, by name. */
     List<Account> everybody();
 
-    /** The provider of single sign-on, if there is one. */
-    Optional<SignOn> signOn();
+    /** The provider of single sign-on at portals, or else at the console, if there is one. */
+    Optional<SignOn> signOn(boolean atPortal);
+
+    /** How a user wants dates. */
+    Dates dates(String name);
 
     /** Tells the leader what is used up. Blocks; may be repeated. @throws io.holdfast.node.api.ApiException when nobody leads */
     void spend(UUID account, Marks marks);

@@ -32,7 +32,7 @@ public final class SignIns {
     final Throttle throttle;
     private final Notes notes;
     private final Audit audit;
-    private final boolean atPortal;
+    final boolean atPortal;
 
     /** At a portal, by name: the address is the portal's word, and a stolen one would name a new one each time. */
     private final Tries names = new Tries(FREE_AT_PORTAL);

@@ -58,13 +58,19 @@ public final class SingleSignOn {
     /** The provider's host, if there is one. */
     public Optional<String> host() {
         return sessions.register
-                .signOn()
+                .signOn(signIns.atPortal)
                 .map(provider -> SignOn.address(provider.issuer()).getHost());
     }
 
     private SignOn provider() throws Denied {
         return sessions.register
-                .signOn()
+                .signOn(signIns.atPortal)
+                .filter(own ->
+                        !signIns.atPortal
+                                || sessions.register
+                                        .signOn(false)
+                                        .filter(own::isSameClient)
+                                        .isEmpty())
                 .orElseThrow(() -> new Denied("This cluster has no single sign-on."));
     }
 
@@ -136,7 +142,8 @@ public final class SingleSignOn {
                             (line, discovered) -> redeem(provider, note, code, line, discovered));
             account =
                     sessions.register.everybody().stream()
-                            .filter(a -> isOf(a, token, provider))
+                            .filter(a ->
+                                    isOf(a, token, provider) && a.isOwner() == signIns.atPortal)
                             .findFirst();
             Account own =
                     account.orElseThrow(() ->

@@ -67,6 +67,7 @@ public final class OldNodes {
                     GROUP_RESTORE,
                     INVITATION,
                     OWNER,
+                    OWNER_NOTE,
                     PORTAL,
                     SIGN_ON,
                     VERDICT ->

@@ -1,24 +1,117 @@
 package io.holdfast.node.record;
 
+import com.google.common.collect.MapMaker;
 import com.google.common.hash.Hashing;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.init.Account;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Identifier;
 import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Resource;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /** Whose a client is, as the record says, and which jobs its owners have asked for. Pure. */
 public final class Owners {
+    /** Each is worked out once, for as long as a record has that very resource, or list of them. */
+    private static final Map<Resource, OwnerResource> READ = new MapMaker().weakKeys().makeMap();
+
+    private static final Map<Resource, Boolean> ABLE = new MapMaker().weakKeys().makeMap();
+    private static final Map<List<VersionedResource>, Map<String, List<String>>> BY_PERSON =
+            new MapMaker().weakKeys().makeMap();
+    private static final Map<List<VersionedResource>, Map<String, List<UUID>>> BY_OWNER =
+            new MapMaker().weakKeys().makeMap();
+
     private Owners() {}
+
+    /** The typed view of an owner's resource. */
+    public static OwnerResource read(Resource owner) {
+        return READ.computeIfAbsent(owner, OwnerResource::of);
+    }
+
+    /** The resource of the owner that a client names. */
+    public static Optional<Resource> resourceOf(ClusterState state, Resource client) {
+        return state.resource(Resource.Type.OWNER, client.info().getOrDefault("owner", ""))
+                .map(VersionedResource::resource);
+    }
+
+    /** The names of the owners that each person acts for. */
+    public static Map<String, List<String>> byPerson(ClusterState state) {
+        return BY_PERSON.computeIfAbsent(
+                state.resources(Resource.Type.OWNER),
+                owners -> {
+                    Map<String, List<String>> all = new HashMap<>();
+                    for (VersionedResource one : owners) {
+                        OwnerResource owner = read(one.resource());
+                        owner.people()
+                                .forEach(person ->
+                                        all.computeIfAbsent(person, _ -> new ArrayList<>())
+                                                .add(owner.name()));
+                    }
+                    return all;
+                });
+    }
+
+    /** The clients that name an owner. */
+    public static List<UUID> clientsOfOwner(ClusterState state, String owner) {
+        return BY_OWNER.computeIfAbsent(
+                        state.resources(Resource.Type.CLIENT),
+                        clients ->
+                                clients.stream()
+                                        .map(VersionedResource::resource)
+                                        .collect(
+                                                Collectors.groupingBy(
+                                                        client ->
+                                                                client.info()
+                                                                        .getOrDefault("owner", ""),
+                                                        Collectors.mapping(
+                                                                Resource::id,
+                                                                Collectors.toList()))))
+                .getOrDefault(owner, List.of());
+    }
+
+    /** The clients of all owners that a person acts for. */
+    public static List<UUID> clientsOf(ClusterState state, String person) {
+        return byPerson(state).getOrDefault(person, List.of()).stream()
+                .flatMap(owner -> clientsOfOwner(state, owner).stream())
+                .toList();
+    }
+
+    /** The record for the current caller: a data owner's lists that person's clients alone. */
+    public static RecordView seen(ClusterState state) {
+        RecordView all = RecordView.in(state);
+        return Caller.current()
+                .filter(caller -> caller.rights().isOwner())
+                .map(owner -> all.only(clientsOf(state, owner.id())))
+                .orElse(all);
+    }
+
+    /** The account of a person, if it is that of a data owner. */
+    public static Optional<Resource> account(ClusterState state, String person) {
+        return state.resource(Resource.Type.ACCOUNT, person)
+                .map(VersionedResource::resource)
+                .filter(account ->
+                        ABLE.computeIfAbsent(account, _ -> Account.of(account).isOwner()));
+    }
+
+    /** Those of an owner's people who are users of the portal. */
+    public static List<String> people(ClusterState state, OwnerResource owner) {
+        return owner.people().stream()
+                .filter(person -> account(state, person).isPresent())
+                .toList();
+    }
 
     /** The owner that a client names; empty when nobody has made one of that name. */
     public static Optional<OwnerResource> of(ClusterState state, Resource client) {
-        return state.resource(Resource.Type.OWNER, client.info().getOrDefault("owner", ""))
-                .map(owner -> OwnerResource.of(owner.resource()));
+        return resourceOf(state, client).map(Owners::read);
     }
 
     /** Whether somebody is a data owner, and acts for the owner of a client. */
@@ -48,7 +141,23 @@ public final class Owners {
 
     /** Whether an owner has asked for a job, or for the one that it goes on with. */
     public static boolean haveAsked(JobRecord job) {
-        UUID id = job.continues().orElse(job.id());
-        return id.equals(jobId(id, job.client()));
+        return haveAsked(job.continues().orElse(job.id()), job.client());
+    }
+
+    /** The same of a job that is yet to be opened for a client. */
+    public static boolean haveAsked(UUID job, UUID client) {
+        return job.equals(jobId(job, client));
+    }
+
+    /** Whose data a job is about: of a restore, the client whose backup it reads. Each client has a folder of its id at a device. */
+    public static UUID sourceOf(JobRecord job) {
+        return job.kind().equals("restore")
+                ? sourceOf(job.job().pairs().getFirst().input()).orElse(job.client())
+                : job.client();
+    }
+
+    /** The same of the input of a restore. */
+    public static Optional<UUID> sourceOf(Identifier input) {
+        return RecordView.uuid(input.location().substring(input.location().lastIndexOf('/') + 1));
     }
 }

@@ -33,6 +33,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,8 +63,12 @@ public final class RecordView {
     /** By the name of the group. */
     private final Map<String, PolicyResource> policies = new ConcurrentHashMap<>();
 
-    private RecordView(ClusterState state) {
+    /** The only clients that {@link #clients} lists; null for all. */
+    private final @Nullable List<UUID> only;
+
+    private RecordView(ClusterState state, @Nullable List<UUID> only) {
         this.state = state;
+        this.only = only;
         this.placement = new Placement(state.epoch().site(), overrides());
     }
 
@@ -83,7 +88,17 @@ public final class RecordView {
     }
 
     public static RecordView in(ClusterState state) {
-        return new RecordView(state);
+        return new RecordView(state, null);
+    }
+
+    /** The same record, in which {@link #clients} lists these alone: what is worked out for each client costs no more than they do. */
+    public RecordView only(List<UUID> clients) {
+        return new RecordView(state, clients);
+    }
+
+    /** Whether {@link #clients} lists some alone. */
+    public boolean isNarrowed() {
+        return only != null;
     }
 
     /** A client resource with its id. */
@@ -179,6 +194,9 @@ public final class RecordView {
     }
 
     public List<Client> clients() {
+        if (only != null) {
+            return only.stream().flatMap(id -> client(id).stream()).toList();
+        }
         return LISTED.computeIfAbsent(
                 state.resources(Resource.Type.CLIENT),
                 all -> all.stream().map(client -> read(client.resource())).toList());

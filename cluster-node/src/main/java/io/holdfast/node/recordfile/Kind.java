@@ -189,7 +189,11 @@ public enum Kind {
             Field.optional(
                     "testFolder",
                     "PATH",
-                    "Where on these clients restore tests and copies go. Without it there are none.")),
+                    "Where on these clients restore tests and copies go. Without it there are none."),
+            Field.optional(
+                    "testProgram",
+                    "PROGRAM",
+                    "In the folder hooks of these clients' agents: makes a container or a machine of each restore test.")),
 
     /** Whom to call. */
     CONTACT(
@@ -236,7 +240,11 @@ public enum Kind {
             Field.optional(
                     "gather",
                     "TIME",
-                    "How long news wait for more, to go in one message. Default: 1m."));
+                    "How long news wait for more, to go in one message. Default: 1m."),
+            Field.optional(
+                    "ownersAt",
+                    "PLACE...",
+                    "Data owners may have their own messages sent this way to a mail domain, or to URLs that begin so: https://hooks.example.org/. May be repeated."));
 
     /** The free field that keeps the comment above a resource in a file. */
     static final String COMMENT = "comment";

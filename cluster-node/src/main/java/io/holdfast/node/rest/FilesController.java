@@ -23,6 +23,7 @@ class FilesController {
 
     /** Paths that fit a pattern, with their versions, as the clients' agents find them. */
     @NodesToo("shows an operator what the leader knows")
+    @OwnersToo
     @Get
     FoundView find(
             HttpRequest<?> request,

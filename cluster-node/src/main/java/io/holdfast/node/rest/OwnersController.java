@@ -54,4 +54,45 @@ class OwnersController {
         Calls.required("comment", body.comment());
         return Calls.as(request, () -> api.judge(body));
     }
+
+    /** What the owners of a client and the backup team have written to each other. */
+    @OwnersToo
+    @Get("/messages")
+    List<OwnerApi.Message> messages(HttpRequest<?> request, @QueryValue String client) {
+        return Calls.as(request, () -> api.messages(client));
+    }
+
+    /** Adds a message to these. */
+    @OwnersToo
+    @Post("/messages")
+    Saved<OwnerApi.Message> write(HttpRequest<?> request, @Body OwnerApi.Writing body) {
+        Calls.required("client", body.client());
+        Calls.required("text", body.text());
+        return Calls.as(request, () -> api.writeMessage(body));
+    }
+
+    /** Keeps an owner's answer to hand-overs. */
+    @OwnersToo
+    @Post("/handovers")
+    Saved<List<UUID>> acknowledge(HttpRequest<?> request, @Body OwnerApi.Acknowledgement body) {
+        Calls.required("ids", body.ids());
+        return Calls.as(request, () -> api.acknowledge(body));
+    }
+
+    /** What the data owner who asks has chosen. */
+    @OwnersToo
+    @Get("/settings")
+    OwnerApi.Chosen settings(HttpRequest<?> request) {
+        return Calls.as(request, api::settings);
+    }
+
+    /** Changes that. */
+    @OwnersToo
+    @Post("/settings")
+    Saved<OwnerApi.Chosen> change(HttpRequest<?> request, @Body OwnerApi.Settings body) {
+        Calls.required("tell", body.tell());
+        Calls.required("to", body.to());
+        Calls.required("dates", body.dates());
+        return Calls.as(request, () -> api.changeSettings(body));
+    }
 }

@@ -1,17 +1,20 @@
 package io.holdfast.node.rest;
 
+import io.holdfast.node.api.FeedApi;
 import io.holdfast.node.api.PortalApi;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.annotation.Body;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
+import io.micronaut.http.annotation.QueryValue;
 import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 import io.swagger.v3.oas.annotations.Hidden;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
-/** Signing in at a portal. {@link PeerFilter} lets nobody else in here, so it is no part of the API's description. */
+/** Signing in at a portal, and its feed. {@link PeerFilter} lets nobody else in here, so it is no part of the API's description. */
 @Controller("/api/v1/portal")
 @ExecuteOn(TaskExecutors.BLOCKING)
 @Hidden
@@ -51,6 +54,29 @@ class PortalController {
     @Post("/first")
     PortalApi.Entry choose(HttpRequest<?> request, @Body PortalApi.Typed typed) {
         return ask(request, desk -> desk.choose(typed));
+    }
+
+    @Post("/sso")
+    PortalApi.Departure leave(HttpRequest<?> request, @Body PortalApi.Trip trip) {
+        return ask(request, desk -> desk.leave(trip));
+    }
+
+    @Post("/sso/back")
+    PortalApi.Arrival arrive(HttpRequest<?> request, @Body PortalApi.Trip trip) {
+        return ask(request, desk -> desk.arrive(trip));
+    }
+
+    @Get("/feed/systems")
+    FeedApi.Roster roster(HttpRequest<?> request) {
+        return ask(request, PortalApi::roster);
+    }
+
+    @Get("/feed/runs")
+    FeedApi.Page runs(
+            HttpRequest<?> request,
+            @QueryValue(defaultValue = "") String cursor,
+            @QueryValue @Nullable Long system) {
+        return ask(request, desk -> desk.runs(new FeedApi.Ask(cursor, system)));
     }
 
     @Get("/self")

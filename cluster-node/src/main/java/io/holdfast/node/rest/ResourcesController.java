@@ -89,7 +89,6 @@ class ResourcesController {
 
     /** When each client was backed up last, and will be next. */
     @NodesToo("shows an operator what the leader knows")
-    @OwnersToo
     @Get("/clients")
     List<ClientView> clients(HttpRequest<?> request) {
         return Calls.as(request, api::clients);

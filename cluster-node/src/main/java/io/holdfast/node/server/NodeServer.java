@@ -63,10 +63,9 @@ import io.holdfast.node.service.JobSearch;
 import io.holdfast.node.service.LeaderView;
 import io.holdfast.node.service.Metrics;
 import io.holdfast.node.service.NodeService;
-import io.holdfast.node.service.OwnerService;
+import io.holdfast.node.service.OwnerFacts;
 import io.holdfast.node.service.PeopleService;
 import io.holdfast.node.service.Status;
-import io.holdfast.node.service.Verdicts;
 import io.holdfast.node.site.GroupWatch;
 import io.holdfast.node.site.NodeSiteHandler;
 import io.holdfast.node.site.PeerWatch;
@@ -467,7 +466,7 @@ final class NodeServer implements AutoCloseable {
                                                 garbage.facts().stream(),
                                                 FourEyes.facts(
                                                         log.state(), revocations, clock.instant()),
-                                                Verdicts.facts(log.state(), clock.instant()),
+                                                OwnerFacts.of(log.state(), clock.instant()),
                                                 clerk.facts(),
                                                 agents.facts(),
                                                 console.facts(),
@@ -599,7 +598,8 @@ final class NodeServer implements AutoCloseable {
         parts.add(new GroupRestoreService(api.serving(), log, peers, clock));
         PeopleService people = new PeopleService(api.serving(), log, tls, config.identity(), clock);
         parts.add(people);
-        parts.add(new OwnerService(api.serving(), log, api, tls, clock));
+        OwnerParts owners = own(new OwnerParts(config, tls, api, log, peers, controller, clock));
+        parts.add(owners.api);
         parts.add(clerk.api());
         parts.add(
                 HistoryService.of(
@@ -614,7 +614,8 @@ final class NodeServer implements AutoCloseable {
             own(RestServer.start(config, tls, gated, alarms, audit, Portals.NONE));
         } else {
             OpenSessions open = own(new OpenSessions(config, tls, people, clock));
-            Portals portals = new PortalDesks(open, audit, whole, NodeConsole.ownRest(config));
+            Portals portals =
+                    new PortalDesks(open, audit, whole, owners.feed, NodeConsole.ownRest(config));
             own(RestServer.start(config, tls, gated, alarms, audit, portals));
             own(
                     JoinDoor.open(

@@ -152,12 +152,19 @@ public final class AgentWatch implements AutoCloseable {
 
     /** Of the agents that were silent more than once, and have made no backup since; by name. */
     public Stream<Fact> facts() {
+        return facts(RecordView.in(record.get()));
+    }
+
+    /** The same of the clients that a record lists. */
+    public Stream<Fact> facts(RecordView lookup) {
         if (silent.isEmpty()) {
             return Stream.empty();
         }
-        RecordView lookup = RecordView.in(record.get());
-        return silent.entrySet().stream()
-                .flatMap(one -> fact(lookup, one.getKey(), one.getValue()).stream())
+        return lookup.clients().stream()
+                .flatMap(client ->
+                        Optional.ofNullable(silent.get(client.id()))
+                                .flatMap(silence -> fact(lookup, client.id(), silence))
+                                .stream())
                 .sorted(Comparator.comparing(Fact.AgentSilent::client))
                 .map(Fact.class::cast);
     }

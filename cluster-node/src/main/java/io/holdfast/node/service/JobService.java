@@ -9,6 +9,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.jobs.JobJournal;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.jobs.OwnersCopies;
 import io.holdfast.node.jobs.Protector;
 import io.holdfast.node.jobs.TypedOutput;
 import io.holdfast.node.record.Acknowledgements;
@@ -209,6 +210,11 @@ final class JobService {
                     "Name one, or none for everything. Is a variable of your script not set?");
         }
         UUID id = id(request.operation());
+        boolean ofOwner = Caller.current().filter(caller -> caller.rights().isOwner()).isPresent();
+        String grant =
+                ofOwner && !row.record().client().equals(target.id())
+                        ? pieces.lend(lookup, row, target)
+                        : request.grant();
         Job job =
                 JobPlanner.restore(
                         row.record(),
@@ -219,15 +225,20 @@ final class JobService {
                         overwrite(request.overwrite()),
                         request.dryRun(),
                         request.numericOwners(),
-                        request.grant(),
+                        grant,
                         id);
         job.pairs()
                 .forEach(pair -> {
                     lookup.physicalToRead(pair.input(), row.piece());
                     lookup.physical(pair.output());
                 });
-        JobPlanner.requireReadable(row.record(), target, request.grant());
-        open(new Command.JobOpened(job, "restore", target.id(), ""));
+        JobPlanner.requireReadable(row.record(), target, grant);
+        open(
+                new Command.JobOpened(
+                        ofOwner ? OwnersCopies.marked(lookup.state(), job, target.id()) : job,
+                        "restore",
+                        target.id(),
+                        ""));
         return job(id);
     }
 

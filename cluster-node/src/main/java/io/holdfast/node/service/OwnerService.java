@@ -1,8 +1,10 @@
 package io.holdfast.node.service;
 
+import com.google.common.collect.Maps;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.OwnerApi.Certification;
@@ -12,12 +14,17 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.client.SignedRequest;
 import io.holdfast.node.history.HistoryService;
-import io.holdfast.node.init.Account;
+import io.holdfast.node.history.OwnerFeed;
+import io.holdfast.node.init.Seal;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.jobs.OwnersCopies;
 import io.holdfast.node.record.ClusterRecord;
+import io.holdfast.node.record.OwnerNotes;
 import io.holdfast.node.record.Owners;
 import io.holdfast.node.record.RecordView;
+import io.holdfast.node.view.ScheduledBackups;
+import io.holdfast.node.view.Views;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
@@ -28,31 +35,36 @@ import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Resource;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Tells how clients stand with their owners, from this node's record, and keeps what owners say of restore tests. Thread-safe. */
+/** Tells how clients stand with their owners, from this node's record, and keeps what owners say and choose. Thread-safe. */
 public final class OwnerService implements OwnerApi {
     private final Serving serving;
     private final ClusterRecord log;
     private final PieceApi pieces;
     private final Verdicts verdicts;
+    private final OwnerDesk desk;
+    private final Seal seal;
     private final InstantSource clock;
 
-    /** Of one node. */
+    /** @param seal that all nodes have */
     public OwnerService(
             Serving serving,
             ClusterRecord log,
             PieceApi pieces,
             TlsMaterial tls,
+            Seal seal,
             InstantSource clock) {
+        this.desk = new OwnerDesk(log, seal, clock);
+        this.seal = seal;
         this.serving = serving;
         this.log = log;
         this.pieces = pieces;
@@ -63,51 +75,43 @@ public final class OwnerService implements OwnerApi {
     @Override
     public List<Owned> systems() {
         ClusterState state = log.state();
-        RecordView record = RecordView.in(state);
+        RecordView record = Owners.seen(state);
         var _ = record.mbr(); // refuses while this node has no record
-        List<RecordView.Client> clients =
+        List<UUID> visible =
                 record.clients().stream()
-                        .filter(c -> HistoryService.isVisible(state, c.id()))
+                        .map(RecordView.Client::id)
+                        .filter(id -> HistoryService.isVisible(state, id))
                         .toList();
-        Map<UUID, List<JobRecord>> jobs = new HashMap<>();
-        clients.forEach(client -> jobs.put(client.id(), new ArrayList<>()));
-        for (JobRecord job : state.jobs()) {
-            List<JobRecord> own = jobs.get(job.client());
-            if (own != null && !JobPlanner.isDryRun(job.job())) {
-                own.add(job);
-            }
-        }
-        Map<String, List<Resource>> said = Verdicts.byClient(state);
-        Map<String, Boolean> able = new HashMap<>();
-        return clients.stream()
+        Map<UUID, ClientView> plans =
+                Maps.uniqueIndex(
+                        ScheduledBackups.clients(record.only(visible), clock.instant()),
+                        ClientView::id);
+        // A job is listed where its data is from, and only for who sees both ends.
+        Map<UUID, List<JobRecord>> jobs =
+                visible.stream()
+                        .flatMap(id -> state.jobsOf(id).stream())
+                        .filter(job -> !JobPlanner.isDryRun(job.job()))
+                        .collect(Collectors.groupingBy(Owners::sourceOf));
+        return record.only(visible).clients().stream()
                 .sorted(Comparator.comparing(client -> client.view().name()))
                 .map(client ->
                         owned(
                                 state,
                                 client,
                                 jobs.getOrDefault(client.id(), List.of()),
-                                Optional.ofNullable(said.get(client.id().toString()))
-                                        .map(own -> verdicts.read(own.getLast())),
-                                person ->
-                                        able.computeIfAbsent(person, name -> isOwner(state, name))))
+                                Objects.requireNonNull(plans.get(client.id()))))
                 .toList();
     }
 
-    private static boolean isOwner(ClusterState state, String person) {
-        return state.resource(Resource.Type.ACCOUNT, person)
-                .filter(r -> Account.of(r.resource()).isOwner())
-                .isPresent();
-    }
-
     private Owned owned(
-            ClusterState state,
-            RecordView.Client client,
-            List<JobRecord> jobs,
-            Optional<Verdict> verdict,
-            Predicate<String> able) {
+            ClusterState state, RecordView.Client client, List<JobRecord> jobs, ClientView plan) {
         ClientResource view = client.view();
-        Optional<OwnerResource> owner =
-                Owners.of(state, state.resource(client.id()).orElseThrow().resource());
+        Resource resource = state.resource(client.id()).orElseThrow().resource();
+        Optional<OwnerResource> owner = Owners.of(state, resource);
+        Optional<Verdict> verdict =
+                Verdicts.of(state, client.id()).reversed().stream()
+                        .findFirst()
+                        .map(verdicts::brief);
         Optional<Judgement> said = verdict.filter(v -> v.flaw() == null).map(Verdict::judgement);
         // A test of another folder says nothing of what is backed up now.
         Optional<Moment> until =
@@ -121,8 +125,17 @@ public final class OwnerService implements OwnerApi {
                 view.sources(),
                 view.retired(),
                 view.owner(),
-                owner.stream().flatMap(o -> o.people().stream()).filter(able).toList(),
+                owner.map(o -> Owners.people(state, o)).orElse(List.of()),
                 owner.flatMap(OwnerResource::testFolder).orElse(null),
+                owner.flatMap(OwnerResource::testProgram).orElse(null),
+                OwnersCopies.lends(state, resource),
+                OwnerFeed.opaque(seal, client.id()),
+                OwnerNotes.handover(state, resource).orElse(null),
+                OwnerNotes.messages(state, client.id()).reversed().stream()
+                        .findFirst()
+                        .orElse(null),
+                plan.nextBackup(),
+                plan.idle(),
                 until.map(end ->
                                 end.micros() > clock.millis() * 1000
                                         ? Certification.CERTIFIED
@@ -142,7 +155,7 @@ public final class OwnerService implements OwnerApi {
                         .filter(job -> job.state() != JobState.COMPLETE)
                         .map(JobRecord::id)
                         .orElse(null),
-                newest(jobs, OwnerService::isTest)
+                newest(jobs, OwnersCopies::isTest)
                         .filter(job -> job.openedMicros() > judged)
                         .map(JobRecord::id)
                         .orElse(null));
@@ -160,24 +173,10 @@ public final class OwnerService implements OwnerApi {
         return job.state().isComplete() || job.state() == JobState.FAILED;
     }
 
-    private static String target(JobRecord restore) {
-        return restore.job().pairs().getFirst().output().location();
-    }
-
-    private static boolean isTest(JobRecord job) {
-        return job.kind().equals("restore")
-                && Owners.haveAsked(job)
-                && JobPlanner.writesWholePiece(job.job())
-                && target(job).startsWith(TEST, target(job).lastIndexOf('/') + 1);
-    }
-
     @Override
     public List<Verdict> verdicts(String client) {
         ClusterState state = log.state();
-        return Verdicts.byClient(state)
-                .getOrDefault(RecordView.in(state).client(client).id().toString(), List.of())
-                .reversed()
-                .stream()
+        return Verdicts.of(state, RecordView.in(state).client(client).id()).reversed().stream()
                 .map(verdicts::read)
                 .toList();
     }
@@ -185,7 +184,7 @@ public final class OwnerService implements OwnerApi {
     @Override
     public RestoreTest restoreTest(UUID id) {
         JobRecord job = JobService.record(RecordView.in(log.state()), id);
-        if (!isTest(job) || !hasResult(job)) {
+        if (!OwnersCopies.isTest(job) || !hasResult(job)) {
             throw refused(
                     "job " + id + " is no restore test that has run to its end",
                     "Start a test in the portal, and wait for it");
@@ -193,7 +192,7 @@ public final class OwnerService implements OwnerApi {
         PieceView piece = pieces.piece(JobPlanner.pieceOf(job.job()).orElseThrow());
         return new RestoreTest(
                 id,
-                job.client(),
+                piece.client(),
                 piece.clientName(),
                 piece.piece(),
                 piece.backupTime(),
@@ -202,13 +201,18 @@ public final class OwnerService implements OwnerApi {
                         && Stream.of(JobRecord.PARTIAL, JobRecord.LEFT_OUT)
                                 .noneMatch(piece.optional()::containsKey),
                 piece.optional().getOrDefault("root", ""),
-                target(job),
+                OwnersCopies.target(job),
                 Moment.of(job.openedMicros()),
-                (job.endedMicros() - job.openedMicros()) / 1000,
+                job.workMillis(),
                 job.totals().files(),
                 job.totals().bytesRead(),
                 job.totals().warnings(),
-                JobRunner.stateOf(job.state()));
+                JobRunner.stateOf(job.state()),
+                job.client().equals(piece.client())
+                        ? null
+                        : Views.clientName(log.state(), job.client()),
+                OwnersCopies.program(job).orElse(null),
+                job.state().isComplete());
     }
 
     @Override
@@ -263,6 +267,35 @@ public final class OwnerService implements OwnerApi {
                 .forEach(old ->
                         log.submit(new Command.DeleteResource(old.id(), Command.ANY_VERSION)));
         return verdicts.read(verdict);
+    }
+
+    @Override
+    public List<Message> messages(String client) {
+        ClusterState state = log.state();
+        return OwnerNotes.messages(state, RecordView.in(state).client(client).id());
+    }
+
+    @Override
+    public Saved<Message> writeMessage(Writing writing) {
+        return serving.saveAnyway(
+                leader -> leader.writeMessage(writing), () -> desk.write(writing));
+    }
+
+    @Override
+    public Saved<List<UUID>> acknowledge(Acknowledgement answer) {
+        return serving.saveAnyway(
+                leader -> leader.acknowledge(answer), () -> desk.acknowledge(answer));
+    }
+
+    @Override
+    public Chosen settings() {
+        return desk.chosen();
+    }
+
+    @Override
+    public Saved<Chosen> changeSettings(Settings settings) {
+        return serving.saveAnyway(
+                leader -> leader.changeSettings(settings), () -> desk.choose(settings));
     }
 
     private static ApiException refused(String why, String next) {

@@ -7,6 +7,7 @@ import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.Dates;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PeopleApi;
 import io.holdfast.node.api.Saved;
@@ -16,6 +17,7 @@ import io.holdfast.node.init.SignOn;
 import io.holdfast.node.people.Marks;
 import io.holdfast.node.people.Register;
 import io.holdfast.node.record.ClusterRecord;
+import io.holdfast.node.record.OwnerNotes;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.VersionedResource;
@@ -38,7 +40,9 @@ import java.util.stream.Stream;
  * on the day when a site is lost, too. Thread-safe.
  */
 public final class PeopleService implements PeopleApi, Register {
-    private static final int MOST_ACCOUNTS = 2_000;
+    /** Each takes about 3 kB of every node's memory. */
+    private static final int MOST_ACCOUNTS = 12_000;
+
     private static final Set<String> OWN_FIELDS =
             Set.of(Account.WAY, Account.DETAIL, Account.LOCK, Account.WALLET);
 
@@ -86,9 +90,17 @@ public final class PeopleService implements PeopleApi, Register {
     }
 
     @Override
-    public Optional<SignOn> signOn() {
+    public Dates dates(String name) {
+        ClusterState state = log.state();
+        return state.resource(Resource.Type.ACCOUNT, name)
+                .map(account -> OwnerNotes.settings(state, account.resource()).settings().dates())
+                .orElse(Dates.ENGLISH);
+    }
+
+    @Override
+    public Optional<SignOn> signOn(boolean atPortal) {
         return log.state()
-                .resource(Resource.Type.SIGN_ON, SignOn.NAME)
+                .resource(Resource.Type.SIGN_ON, SignOn.name(atPortal))
                 .map(r -> SignOn.of(r.resource().info()));
     }
 

@@ -1,8 +1,13 @@
 package io.holdfast.node.service;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.Grant;
+import io.holdfast.agent.proto.v1.LendOrder;
 import io.holdfast.agent.proto.v1.ListOrder;
+import io.holdfast.agent.proto.v1.Permit;
+import io.holdfast.agent.wire.Permits;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.catalog.CatalogFilter;
@@ -24,6 +29,8 @@ import io.holdfast.node.view.Views;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.Comparator;
@@ -31,10 +38,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Data pieces, as the catalogs, storages and agents of the active site know them. Thread-safe; blocks. */
 final class PieceService {
     private static final Duration LIST_DEADLINE = Duration.ofMinutes(2);
+
+    private static final Duration LEND_DEADLINE = Duration.ofSeconds(5);
+
+    /** A grant stands in the record; an honest one takes a quarter of this. */
+    private static final int MOST_GRANT_BYTES = 8 << 10;
 
     private final Supplier<RecordView> record;
     private final Peers peers;
@@ -115,6 +128,58 @@ final class PieceService {
         } catch (RemoteException e) {
             throw unavailable("Storage " + storage + JobPlanner.keptOnly(lookup, id), e);
         }
+    }
+
+    /**
+     * Has an agent of a piece's client grant it to another client, by the permit of their owner. Where the client's own agent is
+     * silent, which may be why its files are wanted elsewhere, its stand-in is asked.
+     *
+     * @return the grant, in base64url
+     */
+    String lend(RecordView lookup, CatalogRow row, Client reader) {
+        ClusterState state = lookup.state();
+        Client own = lookup.client(row.record().client().toString());
+        LendOrder order =
+                LendOrder.newBuilder()
+                        .setContext(peers.context())
+                        .setFrame(
+                                ByteString.copyFrom(
+                                        Base64.getDecoder()
+                                                .decode(sealedPiece(row.piece()).header())))
+                        .setPermit(
+                                state.resource(Resource.Type.OWNER, own.view().owner())
+                                        .map(owner -> Permits.of(owner.resource()))
+                                        .orElse(Permit.getDefaultInstance()))
+                        .setReader(Wire.bytes(reader.id()))
+                        .build();
+        Optional<Endpoint> local =
+                Optional.of(own.view().address()).filter(_ -> state.epoch().site() != Site.DR);
+        for (Endpoint agent :
+                Stream.concat(local.stream(), own.view().drAddress().stream()).toList()) {
+            try {
+                Grant grant = peers.agent(agent, own.id(), LEND_DEADLINE).lend(order);
+                if (grant.getSerializedSize() <= MOST_GRANT_BYTES) {
+                    return Base64.getUrlEncoder()
+                            .withoutPadding()
+                            .encodeToString(grant.toByteArray());
+                }
+            } catch (StatusRuntimeException e) {
+                if (AgentWords.refusal(e) instanceof RemoteException.Refused refused) {
+                    throw unavailable(
+                            own.view().name()
+                                    + " does not let "
+                                    + reader.view().name()
+                                    + " read its backup",
+                            refused);
+                }
+            }
+        }
+        throw new ApiException(
+                ApiException.Kind.REFUSED,
+                "No agent of "
+                        + own.view().name()
+                        + " answers, and only these can let another system read its backups",
+                "Switch it on. If it is lost, ask the backup team: they can do it with the passphrase");
     }
 
     /** What is in it, as an agent reads it: servers have no keys to names. */

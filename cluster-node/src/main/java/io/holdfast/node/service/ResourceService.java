@@ -129,10 +129,11 @@ final class ResourceService {
                         "Refused: users and tokens have calls of their own",
                         "See: holdfast user --help");
             }
-            if (resource.type() == Resource.Type.VERDICT) {
+            if (resource.type() == Resource.Type.VERDICT
+                    || resource.type() == Resource.Type.OWNER_NOTE) {
                 throw new ApiException(
                         ApiException.Kind.USAGE,
-                        "Refused: verdicts are signed by data owners",
+                        "Refused: verdicts are signed by data owners, and their notes have calls of their own",
                         "See: holdfast owner --help");
             }
             requireNoGroupRestore(resource);

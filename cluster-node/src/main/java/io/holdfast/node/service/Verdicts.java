@@ -14,6 +14,7 @@ import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.client.SignedRequest;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.view.Needs;
+import io.holdfast.node.view.OwnerNeeds;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.ClientResource;
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * from these very bytes. Its name is client, time of the test and job, so a client's verdicts stand together, oldest first.
  * Thread-safe.
  */
-public final class Verdicts {
+final class Verdicts {
     static final String PATH = "/api/v1/owners/verdicts";
 
     /** So many are kept of one client. The audit log has them all. */
@@ -107,6 +108,37 @@ public final class Verdicts {
                 .collect(Collectors.groupingBy(Verdicts::client));
     }
 
+    /** Those on one client; oldest first. */
+    static List<Resource> of(ClusterState state, UUID client) {
+        return state.resources(Resource.Type.VERDICT, client.toString()).stream()
+                .map(VersionedResource::resource)
+                .toList();
+    }
+
+    /** Whether a client should be tested: it never was, a good verdict ends soon, or is of another folder. No signature is looked at. */
+    static boolean isDue(ClusterState state, RecordView.Client client, Instant now) {
+        List<Resource> all = of(state, client.id());
+        if (all.isEmpty()) {
+            return true;
+        }
+        Resource newest = all.getLast();
+        return isGood(newest)
+                && (endsSoon(newest, client.view(), now)
+                        || !newest.info()
+                                .getOrDefault(STATEMENT, "")
+                                .contains(
+                                        "\"source\":" + ApiJson.print(client.view().sourcePath())));
+    }
+
+    static boolean isGood(Resource verdict) {
+        return Boolean.parseBoolean(verdict.info().get(SATISFIED));
+    }
+
+    private static boolean endsSoon(Resource verdict, ClientResource client, Instant now) {
+        return until(beganMicros(verdict), client).micros()
+                < now.plus(REMINDER).toEpochMilli() * 1000;
+    }
+
     /** Whether a resource is a verdict on a client that is there. Who removed a no would bring back the yes before it. */
     static boolean isEvidence(ClusterState state, UUID id) {
         return state.resource(id)
@@ -136,8 +168,7 @@ public final class Verdicts {
     }
 
     /** Owners who are not satisfied, and good verdicts that end: for status and alerts. */
-    public static Stream<Needs.Fact> facts(ClusterState state, Instant now) {
-        long soon = now.plus(REMINDER).toEpochMilli() * 1000;
+    static Stream<Needs.Fact> facts(ClusterState state, Instant now) {
         return byClient(state).entrySet().stream()
                 .sorted(Map.Entry.comparingByKey())
                 .flatMap(own ->
@@ -145,27 +176,38 @@ public final class Verdicts {
                                 .flatMap(id -> RecordView.in(state).client(id))
                                 .map(RecordView.Client::view)
                                 .filter(client -> !client.retired())
-                                .flatMap(client -> fact(client, own.getValue().getLast(), soon))
+                                .flatMap(client -> fact(client, own.getValue().getLast(), now))
                                 .stream());
     }
 
-    private static Optional<Needs.Fact> fact(
-            ClientResource client, Resource newest, long soonMicros) {
-        if (!Boolean.parseBoolean(newest.info().get(SATISFIED))) {
-            return Optional.of(new Needs.Fact.NotCertified(client.name(), beganMicros(newest)));
+    private static Optional<Needs.Fact> fact(ClientResource client, Resource newest, Instant now) {
+        if (!isGood(newest)) {
+            return Optional.of(
+                    new Needs.Fact.OfOwners(
+                            OwnerNeeds.Matter.NOT_CERTIFIED, client.name(), beganMicros(newest)));
         }
-        long until = until(beganMicros(newest), client).micros();
-        return until < soonMicros
-                ? Optional.of(new Needs.Fact.TestDue(client.name(), until))
+        return endsSoon(newest, client, now)
+                ? Optional.of(
+                        new Needs.Fact.OfOwners(
+                                OwnerNeeds.Matter.TEST_DUE,
+                                client.name(),
+                                until(beganMicros(newest), client).micros()))
                 : Optional.empty();
     }
 
     /** What a resource says, and whether its signature proves that. */
-    OwnerApi.Verdict read(Resource verdict) {
-        return checked.computeIfAbsent(verdict, this::check);
+    OwnerApi.Verdict brief(Resource verdict) {
+        return checked.computeIfAbsent(
+                verdict,
+                _ -> {
+                    OwnerApi.Verdict all = read(verdict);
+                    return new OwnerApi.Verdict(
+                            all.judgement(), all.by(), all.at(), null, all.flaw());
+                });
     }
 
-    private OwnerApi.Verdict check(Resource verdict) {
+    /** The same with the proof, which is too long to be kept twice. */
+    OwnerApi.Verdict read(Resource verdict) {
         String statement = verdict.info().getOrDefault(STATEMENT, "");
         try {
             SignedRequest signed =

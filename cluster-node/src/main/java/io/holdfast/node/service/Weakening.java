@@ -1,10 +1,15 @@
 package io.holdfast.node.service;
 
 import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.record.Owners;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
 import java.util.ArrayList;
@@ -42,6 +47,41 @@ final class Weakening {
         Set<String> unserved = unserved(after);
         unserved.removeAll(unserved(before));
         lines.addAll(unserved);
+        Set<String> unowned = unowned(after, after);
+        unowned.removeAll(unowned(before, after));
+        lines.addAll(unowned);
+        return lines;
+    }
+
+    /** Names that lead to nobody, as a typing error makes them. While there will be no owner at all, what clients carry is a mere label. */
+    private static Set<String> unowned(RecordView record, RecordView after) {
+        ClusterState state = record.state();
+        Set<String> lines = new TreeSet<>();
+        if (after.state().resources(Resource.Type.OWNER).isEmpty()) {
+            return lines;
+        }
+        for (VersionedResource one : state.resources(Resource.Type.OWNER)) {
+            OwnerResource owner = Owners.read(one.resource());
+            owner.people().stream()
+                    .filter(person -> Owners.account(state, person).isEmpty())
+                    .forEach(person ->
+                            lines.add(
+                                    "Owner "
+                                            + owner.name()
+                                            + ": "
+                                            + person
+                                            + " is no user of the role data-owner, and cannot sign in for it."));
+        }
+        for (Client client : record.clients()) {
+            if (state.resource(Resource.Type.OWNER, client.view().owner()).isEmpty()) {
+                lines.add(
+                        "Client "
+                                + client.view().name()
+                                + ": there is no owner "
+                                + client.view().owner()
+                                + ", so nobody sees it in the portal.");
+            }
+        }
         return lines;
     }
 

@@ -24,6 +24,9 @@ public final class ClientFacts {
 
     /** Of each client that is not retired. */
     public static List<Fact> of(RecordView lookup, Instant now) {
+        if (lookup.isNarrowed()) {
+            return ScheduledBackups.facts(lookup, now);
+        }
         Found found = FOUND.get(lookup.state());
         if (found == null
                 || !Glance.isCurrent()

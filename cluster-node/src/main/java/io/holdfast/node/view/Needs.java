@@ -267,11 +267,8 @@ public final class Needs {
         /** A request that waits for a second person; {@code what} goes on after "asks to". */
         record Asked(UUID request, String by, String what) implements Fact {}
 
-        /** A data owner is not satisfied with the newest restore test that has a verdict. */
-        record NotCertified(String client, long testMicros) implements Fact {}
-
-        /** A good verdict ends soon, or has ended. */
-        record TestDue(String client, long untilMicros) implements Fact {}
+        /** Something of data owners, about the client, owner or portal of that name. */
+        record OfOwners(OwnerNeeds.Matter matter, String name, long micros) implements Fact {}
 
         /** What only an attacker or a broken program does. */
         record Alarm(String subject, String kind, long count, long lastMicros, String message)
@@ -372,8 +369,7 @@ public final class Needs {
                 case Fact.Rpo f -> needs.add(ClientNeeds.rpo(f));
                 case Fact.Rto f -> needs.add(ClientNeeds.rto(f));
                 case Fact.Asked f -> needs.add(AccessNeeds.asked(f));
-                case Fact.NotCertified f -> needs.add(AccessNeeds.notCertified(f));
-                case Fact.TestDue f -> needs.add(AccessNeeds.testDue(f, nowMicros));
+                case Fact.OfOwners f -> needs.add(OwnerNeeds.of(f, nowMicros));
                 case Fact.Kept f -> kept(f, nowMicros).ifPresent(needs::add);
                 case Fact.Alarm f -> alarm(f, nowMicros).ifPresent(needs::add);
             }

@@ -3,21 +3,30 @@ package io.holdfast.node.access;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.agent.proto.v1.Permit;
+import io.holdfast.agent.wire.Permits;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.ErrorView;
+import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.jobs.Scheduler;
 import io.holdfast.node.record.Owners;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.rest.FakeNodeApi;
+import io.holdfast.node.rest.TestPki;
+import io.holdfast.standard.OwnerResource;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -44,6 +53,9 @@ class OwnerRulesTest {
         for (Function<String, Object> call :
                 List.<Function<String, Object>>of(
                         eve::verdicts,
+                        eve::messages,
+                        client -> eve.writeMessage(new OwnerApi.Writing(client, "x")),
+                        client -> eve.find(new FindApi.Search("/x", true, client, null, 1)),
                         client -> eve.history(new HistoryApi.Period(client, 1)),
                         client -> eve.pieces(new Requests.PieceFilter(client, 1)),
                         client ->
@@ -62,7 +74,13 @@ class OwnerRulesTest {
         }
         assertThat(said(() -> bob.pieces(new Requests.PieceFilter(null, 1))).kind())
                 .isEqualTo(ApiException.Kind.NOT_FOUND);
-        assertThat(eve.clients()).isEmpty();
+        assertThat(
+                        said(() ->
+                                eve.acknowledge(
+                                        new OwnerApi.Acknowledgement(List.of(Scene.WWW), false))))
+                .isEqualTo(said(() -> eve.verdicts("nobody")));
+        assertThat(said(() -> bob.find(new FindApi.Search("x", false, null, null, 9))).kind())
+                .isEqualTo(ApiException.Kind.NOT_FOUND);
         assertThat(scene.reached).isEmpty();
     }
 
@@ -113,6 +131,43 @@ class OwnerRulesTest {
         bob.startRestore(restore("www", origin, null, "always"));
         bob.startRestore(restore("www", "/srv/tests/copy-1", null, null));
         assertThat(scene.reached).containsExactly("startRestore by bob", "startRestore by bob");
+    }
+
+    @Test
+    void anotherSystemNeedsTheSameOwnerAndAPermitAndGetsACopyAlone() {
+        Resource finance = scene.view("owner", "finance").toResource();
+        Permit both =
+                Permits.make(
+                        Map.of(Scene.WWW, List.of(), TestCluster.CRIT, List.of()),
+                        new TestPki(TestCluster.CLUSTER).of("operator", "permit.x"));
+        scene.cluster.put(
+                finance.withOptional(
+                        OwnerResource.PERMIT,
+                        Base64.getEncoder().encodeToString(both.toByteArray())));
+        ThrowingCallable copy =
+                () -> bob.startRestore(restore("crit", "/srv/tests/copy-1", null, null));
+        assertThat(said(copy).kind()).isEqualTo(ApiException.Kind.NOT_FOUND);
+        scene.cluster.put(
+                new OwnerResource(
+                                "sales",
+                                List.of("bob"),
+                                Optional.of("/srv/tests"),
+                                Optional.empty())
+                        .toResource(new UUID(9, 4)));
+        scene.cluster.set(TestCluster.CRIT, Map.of("owner", "sales"));
+        scene.assertForbidden(copy, "another owner's system");
+        scene.cluster
+                .set(TestCluster.CRIT, Map.of("owner", "finance"))
+                .set(TestCluster.NONCRIT, Map.of("owner", "finance"));
+        scene.assertForbidden(
+                () -> bob.startRestore(restore("noncrit", "/srv/tests/copy-1", null, null)),
+                "without a permit");
+        scene.assertForbidden(
+                () ->
+                        bob.startRestore(
+                                restore("crit", bob.piece(PIECE).dataPiece(), null, "always")),
+                "any place but");
+        Assertions.assertThatCode(copy).doesNotThrowAnyException();
     }
 
     private static Requests.Restore restore(

@@ -6,6 +6,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.rest.FakeNodeApi;
@@ -46,6 +47,8 @@ class RightsTableTest {
                             null),
                     "ls",
                     new Requests.Listing(FakeNodeApi.PIECE, "", false, null, null),
+                    "acknowledge",
+                    new OwnerApi.Acknowledgement(List.of(Scene.WWW), false),
                     "job",
                     FakeNodeApi.JOB,
                     "jobCourse",

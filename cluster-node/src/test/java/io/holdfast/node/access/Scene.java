@@ -108,7 +108,11 @@ final class Scene implements Registrar {
     /** Makes finance the owner of www, with this one person. */
     void giveWwwTo(String person) {
         cluster.put(
-                new OwnerResource("finance", List.of(person), Optional.of("/srv/tests"))
+                new OwnerResource(
+                                "finance",
+                                List.of(person),
+                                Optional.of("/srv/tests"),
+                                Optional.empty())
                         .toResource(new UUID(9, 3)));
         cluster.set(WWW, Map.of("owner", "finance"));
     }

@@ -210,6 +210,27 @@ class ChannelsTest {
                 .doesNotContain("://", "<");
     }
 
+    @Test
+    void anOwnerGetsMailByTheTeamsServerAtAnAllowedDomainAlone() throws Exception {
+        Resource alert = with(mail(smtp("starttls", HOST), "starttls"), "ownersAt", "acme.example");
+        Courier courier = Courier.of("l1", data, KEYS.getPrivate());
+        OwnerLetter letter =
+                new OwnerLetter(
+                        new UUID(1, 2),
+                        "acme",
+                        "ada",
+                        "https://portal",
+                        List.of(new OwnerLetter.Line("failed", EVIL, "/jobs/1")));
+        assertThatThrownBy(() -> courier.send(alert, "ada@evil.example", letter))
+                .hasMessageContaining("does not allow");
+        courier.send(alert, "ada@acme.example", letter);
+        assertThat(got)
+                .singleElement()
+                .asString()
+                .contains("\r\nTo: ada@acme.example\r\n")
+                .doesNotContain("\nBcc:");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"starttls", "implicit"})
     void noPasswordGoesToAnotherNameOrIssuer(String tls) throws Exception {

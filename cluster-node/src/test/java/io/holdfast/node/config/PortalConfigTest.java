@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.standard.Endpoint;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,7 +28,17 @@ class PortalConfigTest {
                                 listen,
                                 folder.resolve("identity"),
                                 folder.resolve("https"),
-                                nodes));
+                                nodes,
+                                folder.resolve("data"),
+                                Optional.empty()));
+        Files.writeString(
+                file,
+                "mariadb:\n  url: jdbc:mariadb://db/portal\n  user: portal\n  passwordFile: secret\n",
+                StandardOpenOption.APPEND);
+        assertThat(PortalConfig.load(file).mariaDb())
+                .contains(
+                        new PortalConfig.MariaDb(
+                                "jdbc:mariadb://db/portal", "portal", folder.resolve("secret")));
     }
 
     @Test

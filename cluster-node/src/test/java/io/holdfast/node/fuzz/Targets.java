@@ -13,7 +13,9 @@ import io.holdfast.agent.join.Token;
 import io.holdfast.agent.pki.Keys;
 import io.holdfast.agent.pki.Pem;
 import io.holdfast.agent.proto.v1.FindOrder;
+import io.holdfast.agent.proto.v1.Permit;
 import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.agent.wire.Permits;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientKeys;
@@ -56,6 +58,7 @@ import io.holdfast.replication.state.Entry;
 import io.holdfast.replication.state.ReturnReport;
 import io.holdfast.replication.state.Tail;
 import io.holdfast.replication.state.UnknownVersionException;
+import io.holdfast.standard.AlertResource;
 import io.holdfast.standard.AuditEntry;
 import io.holdfast.standard.CatalogRecordFormat;
 import io.holdfast.standard.Chunking;
@@ -68,7 +71,9 @@ import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.NotedDeed;
+import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Release;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFormat;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Rights;
@@ -78,6 +83,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -91,6 +97,7 @@ import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -159,6 +166,43 @@ final class Targets {
                                 seal.open("p", text).orElse("ada").equals("ada"),
                                 "it opens as sealed, or not"),
                 seal.close("p", "ada", random));
+        Permit permit =
+                Permits.make(
+                        Map.of(ID, List.of(Keys.generate(random).getPublic())),
+                        new TestPki(ID).of("operator", "permit.x"));
+        Resource owner =
+                new OwnerResource("finance", List.of(), Optional.empty(), Optional.empty())
+                        .toResource(ID);
+        text(
+                "permit",
+                text -> Permits.clients(Permits.of(owner.withOptional(OwnerResource.PERMIT, text))),
+                Base64.getEncoder().encodeToString(permit.toByteArray()));
+        text(
+                "owners-address",
+                text ->
+                        AlertResource.of(
+                                        new Resource(
+                                                ID,
+                                                "",
+                                                "",
+                                                "ops",
+                                                Resource.Type.ALERT,
+                                                Map.of(
+                                                        "via",
+                                                        "slack",
+                                                        "ownersAt",
+                                                        "https://hooks.example/a/"),
+                                                Optional.empty(),
+                                                Map.of()))
+                                .allowing(text)
+                                .ifPresent(_ ->
+                                        require(
+                                                URI.create(text)
+                                                        .normalize()
+                                                        .toString()
+                                                        .startsWith("https://hooks.example/a/"),
+                                                "it stays where it is allowed")),
+                "https://hooks.example/a/b/c?d=e");
         text("marks", Marks::parse, seal.mark("a") + ":17 " + seal.mark("b") + ":18");
         try (MockProvider mock = new MockProvider()) {
             SignOn provider =
@@ -173,7 +217,7 @@ final class Targets {
             text(
                     "sign-on",
                     text -> SignOn.of(Json.parse(text).view().strings()),
-                    Json.strings(provider.toResource(ID).info()).print());
+                    Json.strings(provider.toResource(ID, false).info()).print());
             String keys = mock.keys();
             text(
                     "id-token",

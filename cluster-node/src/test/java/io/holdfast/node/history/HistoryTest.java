@@ -2,6 +2,8 @@ package io.holdfast.node.history;
 
 import static io.holdfast.node.record.TestCluster.CRIT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.catalog.CatalogDatabase;
@@ -15,23 +17,30 @@ import io.holdfast.catalog.proto.v1.ReadHistoryReply;
 import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
 import io.holdfast.catalog.proto.v1.StoreFill;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.FeedApi;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.Outcomes;
 import io.holdfast.node.api.Recoverability;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.client.ApiJson;
+import io.holdfast.node.init.Seal;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.Scheduler;
+import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -39,6 +48,8 @@ import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -138,7 +149,7 @@ class HistoryTest {
                 this::stores,
                 () -> JobRecord::isProtected,
                 _ -> true,
-                Stream::empty,
+                _ -> Stream.empty(),
                 clock);
     }
 
@@ -300,5 +311,100 @@ class HistoryTest {
                             .call(() -> node(Site.LOCAL).history(HistoryApi.Period.MONTH));
             assertThat(view.days().getLast().outcomes().good()).isEqualTo(seen.getValue());
         }
+    }
+
+    private final Seal seal = Seal.random(new SecureRandom());
+
+    private FeedApi.Page feed(String cursor, Long system) {
+        return new OwnerFeed(() -> cluster.state(), this::at, seal, clock)
+                .runs(new FeedApi.Ask(cursor, system));
+    }
+
+    private void own(UUID client) {
+        cluster.put(
+                        new OwnerResource("finance", List.of(), Optional.empty(), Optional.empty())
+                                .toResource(new UUID(9, 3)))
+                .set(client, Map.of("owner", "finance"));
+    }
+
+    @Test
+    void theFeedHasNumbersOfOwnedClientsAloneAndTheirPastWhenAsked() throws Exception {
+        own(CRIT);
+        JobRecord backup = backUp(1);
+        cluster.complete(cluster.backup(TestCluster.NONCRIT, 2));
+        RecordView.Client other = cluster.lookup().client("noncrit");
+        for (boolean dryRun : List.of(true, false)) {
+            cluster.end(
+                    cluster.open(
+                            JobPlanner.restore(
+                                    backup.row().orElseThrow(),
+                                    other,
+                                    "/x",
+                                    null,
+                                    List.of(),
+                                    Overwrite.REFUSE,
+                                    dryRun,
+                                    null,
+                                    TestCluster.jobId(dryRun ? 3 : 4)),
+                            "restore",
+                            other.id(),
+                            ""),
+                    JobState.COMPLETE,
+                    "");
+        }
+        leader.round();
+        FeedApi.Page first = feed("", null);
+        long crit = OwnerFeed.opaque(seal, CRIT);
+        assertThat(Set.copyOf(first.runs()))
+                .extracting(
+                        FeedApi.Run::system,
+                        FeedApi.Run::outcome,
+                        FeedApi.Run::millis,
+                        FeedApi.Run::bytes)
+                .containsExactlyInAnyOrder(
+                        tuple(crit, FeedApi.Outcome.GOOD, 1000L, 1000L),
+                        tuple(crit, FeedApi.Outcome.RESTORED, 1000L, 0L));
+        assertThat(ApiJson.print(first))
+                .doesNotContain(
+                        "crit", "finance", "/data", CRIT.toString(), backup.id().toString());
+        long noncrit = OwnerFeed.opaque(seal, TestCluster.NONCRIT);
+        assertThat(feed("", noncrit).runs()).isEmpty();
+
+        own(TestCluster.NONCRIT);
+        FeedApi.Page next = feed(first.cursor(), null);
+        assertThat(next.runs()).isEmpty();
+        assertThat(next.roster()).isNotEqualTo(first.roster());
+        assertThat(Set.copyOf(feed("", noncrit).runs()))
+                .extracting(FeedApi.Run::system)
+                .containsExactly(noncrit);
+    }
+
+    @Test
+    void aCursorOutlivesASiteAndGetsWhatThatAloneKnewWhenItIsBack() throws Exception {
+        own(CRIT);
+        backUp(1);
+        leader.round();
+        String cursor = feed("", null).cursor();
+        TestCluster forked = cluster.failover(new Epoch(2, Site.DR));
+        dr.dead = true;
+        cluster.end(cluster.backup(CRIT, 2), JobState.FAILED, "DR never hears of it");
+        leader.round();
+
+        cluster = forked;
+        dr.dead = false;
+        local.dead = true;
+        cluster.end(cluster.backup(CRIT, 3), JobState.CANCELLED, "");
+        newLeader().round();
+        FeedApi.Page atDr = feed(cursor, null);
+        assertThat(atDr.runs())
+                .extracting(FeedApi.Run::outcome)
+                .containsExactly(FeedApi.Outcome.CANCELLED);
+        local.dead = false;
+        assertThat(feed(atDr.cursor(), null).runs())
+                .extracting(FeedApi.Run::outcome)
+                .containsExactly(FeedApi.Outcome.FAILED);
+        local.dead = true;
+        dr.dead = true;
+        assertThatThrownBy(() -> feed(cursor, null)).hasMessage("No catalog answers");
     }
 }

@@ -7,8 +7,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.OwnerApi.Certification;
-import io.holdfast.node.client.ApiJson;
-import io.holdfast.node.client.SignedRequest;
+import io.holdfast.node.init.Seal;
 import io.holdfast.node.record.ClusterRecord;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.rest.TestPki;
@@ -17,7 +16,7 @@ import io.holdfast.node.view.Needs;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Uuid7;
 import java.lang.reflect.Proxy;
-import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -57,14 +56,13 @@ class VerdictsTest {
                                 3,
                                 77,
                                 0,
-                                JobView.State.COMPLETE),
+                                JobView.State.COMPLETE,
+                                null,
+                                null,
+                                true),
                         satisfied,
                         "");
-        byte[] body = ApiJson.print(judgement).getBytes(StandardCharsets.UTF_8);
-        return Verdicts.resource(
-                judgement,
-                SignedRequest.sign(
-                        new TlsIdentity(signer), "POST", Verdicts.PATH, body, Instant.now(), job));
+        return SignedVerdicts.of(judgement, new TlsIdentity(signer));
     }
 
     private OwnerApi.Owned after(int days, String client) {
@@ -79,6 +77,7 @@ class VerdictsTest {
                         record,
                         null,
                         NODE,
+                        Seal.random(new SecureRandom()),
                         InstantSource.fixed(tested.plus(Duration.ofDays(days))))
                 .systems().stream()
                         .filter(system -> system.name().equals(client))
@@ -107,6 +106,17 @@ class VerdictsTest {
         assertThat(after(366, "noncrit").certification()).isEqualTo(Certification.UNKNOWN);
         assertThat(needsAfter(75)).isEmpty();
         assertThat(needsAfter(77)).containsExactly("test-due client crit");
+    }
+
+    @Test
+    void aVerdictDoesNotOutliveItsSource() {
+        cluster.put(verdict(ADA, TestCluster.CRIT, tested, true));
+        assertThat(Verdicts.isDue(cluster.state(), cluster.lookup().client("crit"), tested))
+                .isFalse();
+        cluster.set(TestCluster.CRIT, Map.of("sourcePath", "/data2"));
+        assertThat(after(0, "crit").certification()).isEqualTo(Certification.UNKNOWN);
+        assertThat(Verdicts.isDue(cluster.state(), cluster.lookup().client("crit"), tested))
+                .isTrue();
     }
 
     @Test

@@ -69,10 +69,11 @@ public final class FilesMethod implements Method {
 
     @Override
     public Parameters targetParameters() {
-        // Of all but numeric-owners and unprivileged, a node also fills the order's fields.
+        // Of all but numeric-owners and unprivileged, a node also fills the order's fields; copy
+        // and program are for Copies.
         return new Parameters(
                 List.of("overwrite", "dry-run", NUMERIC_OWNERS, UNPRIVILEGED),
-                List.of("overwrite", "from", "include", "without"));
+                List.of("overwrite", "from", "include", "without", "copy", "program"));
     }
 
     @Override

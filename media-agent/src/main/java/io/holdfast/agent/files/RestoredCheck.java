@@ -2,6 +2,7 @@ package io.holdfast.agent.files;
 
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Chunker;
@@ -31,6 +32,7 @@ public final class RestoredCheck {
     private static final byte[] HERE = {};
 
     private final ClientKeys keys;
+    private final PieceKey key;
     private final JobStorage storage;
     private final JobMonitor monitor;
     private final Consumer<String> problems;
@@ -44,7 +46,18 @@ public final class RestoredCheck {
      */
     public RestoredCheck(
             ClientKeys keys, JobStorage storage, JobMonitor monitor, Consumer<String> problems) {
+        this(keys, header -> header.open(keys), storage, monitor, problems);
+    }
+
+    /** The same of a piece that {@code key} opens, which may be another client's. */
+    public RestoredCheck(
+            ClientKeys keys,
+            PieceKey key,
+            JobStorage storage,
+            JobMonitor monitor,
+            Consumer<String> problems) {
         this.keys = keys;
+        this.key = key;
         this.storage = storage;
         this.monitor = monitor;
         this.problems = problems;
@@ -61,11 +74,7 @@ public final class RestoredCheck {
         byte[] path = PathBytes.of(target);
         int fd = Posix.openat(Posix.AT_FDCWD, path, Posix.O_DIRECTORY, 0);
         try (PieceReader piece =
-                        PieceReader.open(
-                                storage,
-                                header -> header.open(keys),
-                                pieceHeader,
-                                monitor::checkCancelled);
+                        PieceReader.open(storage, key, pieceHeader, monitor::checkCancelled);
                 Sealer sealer = new Sealer(keys);
                 OpenFolders folders = new OpenFolders(fd)) {
             Chunker chunker = new Chunker(piece.header().chunking(), InputStream.nullInputStream());

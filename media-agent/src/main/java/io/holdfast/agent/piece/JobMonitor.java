@@ -48,6 +48,7 @@ public final class JobMonitor {
     private volatile boolean cancelled;
     private volatile long mostBytes = Long.MAX_VALUE;
     private volatile long mostEntries = Long.MAX_VALUE;
+    private volatile long room = Long.MAX_VALUE;
     private long entries;
     private volatile @Nullable JobStorage session;
     private volatile @Nullable ChunkId part;
@@ -83,6 +84,11 @@ public final class JobMonitor {
         allowEntries(10 * told.getFiles() + MORE_ENTRIES);
     }
 
+    /** Lets a restore take at most so many bytes of its disk, with a block for each file. */
+    public void allowRoom(long bytes) {
+        room = bytes;
+    }
+
     /** Lets a restore make at most so many files and folders. */
     public void allowEntries(long most) {
         mostEntries = most;
@@ -112,6 +118,9 @@ public final class JobMonitor {
     public void checkBytes() throws JobFailed {
         if (bytesRead.sum() + BLOCK_BYTES * blocks.sum() > mostBytes) {
             throw tooMuch(mostBytes + " bytes");
+        }
+        if (bytesRead.sum() + BLOCK_BYTES * (blocks.sum() + files.sum()) > room) {
+            throw new JobFailed("There is no space left for this copy: it would fill its disk");
         }
     }
 

@@ -2,6 +2,7 @@ package io.holdfast.node.api;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +15,7 @@ public interface OwnerApi {
     String COPY = "copy-";
 
     /** The clients that the caller may see, with their owners and verdicts; by name. */
-    @Route("GET /owners/systems")
+    @Route(value = "GET /owners/systems", patience = Route.Patience.LONG)
     List<Owned> systems();
 
     /** The verdicts that the record has of a client, by name or id; that of the newest test first. */
@@ -28,6 +29,26 @@ public interface OwnerApi {
     /** Keeps what an owner says of a test, with the owner's signature. A test is judged once. */
     @Route("POST /owners/verdicts")
     Saved<Verdict> judge(Judgement judgement);
+
+    /** What the owners of a client, by name or id, and the backup team have written to each other; oldest first. */
+    @Route("GET /owners/messages?client")
+    List<Message> messages(String client);
+
+    /** Adds to that. */
+    @Route("POST /owners/messages")
+    Saved<Message> writeMessage(Writing writing);
+
+    /** Keeps what an owner says to clients that were handed over. Answers their ids. */
+    @Route("POST /owners/handovers")
+    Saved<List<UUID>> acknowledge(Acknowledgement acknowledgement);
+
+    /** What the owner who asks has chosen. */
+    @Route("GET /owners/settings")
+    Chosen settings();
+
+    /** Changes that. */
+    @Route("POST /owners/settings")
+    Saved<Chosen> changeSettings(Settings settings);
 
     /** What the newest verdict means today. */
     enum Certification {
@@ -54,9 +75,16 @@ public interface OwnerApi {
      * @param owner as its resource says
      * @param people who can sign in for that owner; without any the client is orphaned
      * @param testFolder where copies may go; absent when nowhere
+     * @param testProgram what makes a container or a machine of a test; absent when nothing does
+     * @param lends whether the owner's permit has it: such clients of one owner restore each other's backups
+     * @param ledger its id in the {@link FeedApi}
+     * @param handover absent once one of its people has said that it is theirs, and while it has no owner
+     * @param message the newest one about it; absent when there is none
+     * @param nextBackup absent when none is planned
+     * @param idle why none is; else absent
      * @param certification how it stands
      * @param lifeDays for how long after its test a good verdict counts: shorter for a critical client
-     * @param verdict of its newest test that has one; absent when none has
+     * @param verdict of its newest test that has one, without the proof; absent when none has
      * @param until when that one ends, or has ended; absent unless it is a good one
      * @param running its open jobs, dry runs aside
      * @param troubled its newest backup, when that has failed or has warnings
@@ -70,6 +98,13 @@ public interface OwnerApi {
             String owner,
             List<String> people,
             @Nullable String testFolder,
+            @Nullable String testProgram,
+            boolean lends,
+            long ledger,
+            @Nullable Handover handover,
+            @Nullable Message message,
+            @Nullable Moment nextBackup,
+            @Nullable String idle,
             Certification certification,
             int lifeDays,
             @Nullable Verdict verdict,
@@ -79,10 +114,104 @@ public interface OwnerApi {
             @Nullable UUID undecided) {}
 
     /**
+     * A client that its owner has not accepted yet. It is theirs all the same.
+     *
+     * @param from the owner who had accepted it before; absent when none had
+     * @param declinedBy who has said that it is not theirs; absent when nobody has answered
+     */
+    record Handover(@Nullable String from, @Nullable String declinedBy) {}
+
+    /**
+     * An answer to hand-overs.
+     *
+     * @param ids of the clients; at most {@value #MOST}
+     * @param declined whether they are not the owner's
+     */
+    record Acknowledgement(List<UUID> ids, boolean declined) {
+        /** Of one call. */
+        public static final int MOST = 50;
+    }
+
+    /**
+     * One message about a client.
+     *
+     * @param by who wrote it
+     * @param ofOwner whether that is a data owner, and nobody of the backup team
+     * @param at when
+     * @param text as it was typed
+     */
+    record Message(String by, boolean ofOwner, Moment at, String text) {}
+
+    /**
+     * A message to be kept.
+     *
+     * @param client name or id
+     * @param text 1 to {@value #MOST_CHARS} characters
+     */
+    record Writing(String client, String text) {
+        /** Of a message. */
+        public static final int MOST_CHARS = 1_000;
+    }
+
+    /** Of which jobs somebody is told. */
+    enum Tell {
+        /** Of those that went wrong, and of tests that wait for a verdict. */
+        FAILURE,
+        /** Of all. */
+        ALWAYS,
+        /** Of none, nor of answers of the backup team. */
+        NEVER
+    }
+
+    /**
+     * What a person has chosen.
+     *
+     * @param tell of which jobs
+     * @param to a mail address, or the URL of a webhook; empty for nowhere. An answer has only the beginning of a URL and {@value
+     *     #HIDDEN}; sent back so, it stays
+     * @param remindDays how often systems are named that wait for the person; 0 for never, at most {@value #MOST_REMIND_DAYS}
+     * @param dates their language
+     * @param keepYears for how long portals keep statistics, 1 to {@value #MOST_YEARS}; of an owner's people the longest counts
+     */
+    record Settings(Tell tell, String to, int remindDays, Dates dates, int keepYears) {
+        /** Stands for the rest of a URL. */
+        public static final String HIDDEN = "…";
+
+        /** Between two reminders. */
+        public static final int MOST_REMIND_DAYS = 365;
+
+        /** Of statistics. */
+        public static final int MOST_YEARS = 10;
+
+        /** Of who has chosen nothing. */
+        public static final Settings DEFAULT = new Settings(Tell.FAILURE, "", 7, Dates.ENGLISH, 5);
+
+        /** The same with another address. */
+        public Settings sentTo(String other) {
+            return new Settings(tell, other, remindDays, dates, keepYears);
+        }
+
+        /** Never a URL. */
+        @Override
+        public String toString() {
+            return "Settings";
+        }
+    }
+
+    /**
+     * Settings, and what goes with them.
+     *
+     * @param settings as they are
+     * @param places the domains of mail and beginnings of URLs that the backup team allows
+     * @param problem why the last message has not arrived; absent when it has
+     */
+    record Chosen(Settings settings, List<String> places, @Nullable String problem) {}
+
+    /**
      * A restore of a whole backup into a test folder, as the record has it.
      *
      * @param job its id
-     * @param client whose backup it is, and where it went
+     * @param client whose backup it is
      * @param clientName its name
      * @param piece the backup
      * @param point when that was made
@@ -91,11 +220,14 @@ public interface OwnerApi {
      * @param root SHA-256 of the root of the backup's tree of hashes, against which all that was read is checked
      * @param target the folder that it was restored into
      * @param began when the restore did
-     * @param millis how long it took
+     * @param millis how long it took, without comparison and program
      * @param files written
      * @param bytes written
      * @param warnings how many its log has
      * @param result how the job ended
+     * @param system name of the client that it went to; absent when that is its own
+     * @param program that was run on it; absent when none was
+     * @param compared whether the files were read back, and found to be those of the backup
      */
     record RestoreTest(
             UUID job,
@@ -112,7 +244,10 @@ public interface OwnerApi {
             long files,
             long bytes,
             long warnings,
-            JobView.State result) {}
+            JobView.State result,
+            @Nullable String system,
+            @Nullable String program,
+            boolean compared) {}
 
     /**
      * What an owner signs.
@@ -132,10 +267,27 @@ public interface OwnerApi {
      * @param judgement what was said
      * @param by who said it
      * @param at when
-     * @param proof the signature
+     * @param proof the signature; absent in a list of systems
      * @param flaw why the signature does not prove it, so that it counts for nothing; absent when it does
      */
-    record Verdict(Judgement judgement, String by, Moment at, Proof proof, @Nullable String flaw) {}
+    record Verdict(
+            Judgement judgement,
+            String by,
+            Moment at,
+            @Nullable Proof proof,
+            @Nullable String flaw) {
+        /** As a line of its client's thread; empty when it is void. */
+        public Optional<Message> asMessage() {
+            String said =
+                    judgement.satisfied()
+                            ? "Satisfied with the restore test."
+                            : "Not satisfied with the restore test.";
+            return flaw != null
+                    ? Optional.empty()
+                    : Optional.of(
+                            new Message(by, true, at, (said + " " + judgement.comment()).strip()));
+        }
+    }
 
     /**
      * A signature that anybody can check who has the cluster's root certificate.

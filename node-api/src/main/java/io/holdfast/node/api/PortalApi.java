@@ -3,15 +3,16 @@ package io.holdfast.node.api;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * What a node does for a portal, and for nobody else: it lets data owners in and out. The portal keeps no key of theirs. It
+ * What a node does for a portal, and for nobody else: it lets data owners in and out, and tells how jobs have ended. The portal keeps no key of theirs. It
  * shows a person's session in the header {@value #SESSION}, here and with the calls of {@link NodeApi} that owners may make.
  *
  * <p>Whoever is not let in gets an {@link ApiException} that {@link ApiException#isForbidden is forbidden}, with words for that
  * person.
  */
-public interface PortalApi {
+public interface PortalApi extends FeedApi {
     /** The header with {@link Entry#session}. */
     String SESSION = "Holdfast-Session";
 
@@ -34,6 +35,14 @@ public interface PortalApi {
     /** Chooses the first password, which ends the link. */
     @Route("POST /portal/first")
     Entry choose(Typed typed);
+
+    /** Where the browser goes for single sign-on. */
+    @Route("POST /portal/sso")
+    Departure leave(Trip trip);
+
+    /** Judges what the browser brings back from there. */
+    @Route("POST /portal/sso/back")
+    Arrival arrive(Trip trip);
 
     /** Whose session this is. */
     @Route("GET /portal/self")
@@ -66,8 +75,55 @@ public interface PortalApi {
      * @param epoch newest that it obeys, as in {@code 3.dr}
      * @param leads whether it leads the active site
      * @param nodes host:port of the REST API of all nodes of both sites
+     * @param provider the host at which owners sign in; absent without single sign-on
      */
-    record Greeting(String cluster, String epoch, boolean leads, List<String> nodes) {}
+    record Greeting(
+            String cluster,
+            String epoch,
+            boolean leads,
+            List<String> nodes,
+            @Nullable String provider) {}
+
+    /**
+     * A way to the provider, or back. What a call does not need is empty.
+     *
+     * @param portal {@code https://HOST:PORT}, as the browser knows it; the provider checks that
+     * @param back the page to come back to
+     * @param ticket of the departure
+     * @param state as the provider has sent it
+     * @param code the same
+     */
+    record Trip(
+            @JsonSetter(nulls = Nulls.AS_EMPTY) String portal,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) String back,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) String ticket,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) String state,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) String code) {
+        /** The path of the portal to which the provider sends people back. */
+        public static final String WAY_BACK = "/login/sso/back";
+
+        /** Never a secret. */
+        @Override
+        public String toString() {
+            return "Trip";
+        }
+    }
+
+    /**
+     * A browser that leaves.
+     *
+     * @param address at the provider
+     * @param ticket has to come back with it, within a quarter of an hour
+     */
+    record Departure(String address, String ticket) {}
+
+    /**
+     * One that is back.
+     *
+     * @param entry its session
+     * @param back the page that it had asked for
+     */
+    record Arrival(Entry entry, String back) {}
 
     /**
      * What a person has typed, or brought. What a call does not need is empty.
@@ -116,8 +172,9 @@ public interface PortalApi {
      * @param csrf what each form of this session sends back
      * @param way what opens the account
      * @param spares unused spare codes
+     * @param dates as the person wants them
      */
-    record Self(String name, String csrf, AccountView.Way way, long spares) {}
+    record Self(String name, String csrf, AccountView.Way way, long spares, Dates dates) {}
 
     /**
      * A second factor that does not count yet.

@@ -20,7 +20,12 @@ public record Recoverability(List<String> parts) {
 
     /** Of a client, with times in the zone of {@code now}. */
     public static Recoverability of(HistoryView.Client client, ZonedDateTime now) {
-        return new Recoverability(List.of(marked(client, now).split("\\*", -1)));
+        return of(client, now, Dates.ENGLISH);
+    }
+
+    /** The same with days in a language. */
+    public static Recoverability of(HistoryView.Client client, ZonedDateTime now, Dates dates) {
+        return new Recoverability(List.of(marked(client, now, dates).split("\\*", -1)));
     }
 
     /** All of it. */
@@ -28,14 +33,14 @@ public record Recoverability(List<String> parts) {
         return String.join("", parts);
     }
 
-    private static String marked(HistoryView.Client client, ZonedDateTime now) {
+    private static String marked(HistoryView.Client client, ZonedDateTime now, Dates dates) {
         Moment newest = client.newest();
         if (newest == null) {
             return client.points() > 0
                     ? "*Can be restored only in part*: no backup is known to have all of its sources."
                     : "*Cannot be restored*: it has no good backup.";
         }
-        String when = format("HH:mm z ", newest, now) + day(newest, now);
+        String when = format("HH:mm z ", newest, now) + day(newest, now, dates);
         String points =
                 client.points() > 1
                         ? String.format(
@@ -55,7 +60,7 @@ public record Recoverability(List<String> parts) {
                         : " A whole restore takes about *"
                                 + span(restore.seconds())
                                 + "*, measured "
-                                + day(restore.measured(), now)
+                                + day(restore.measured(), now, dates)
                                 + ".");
     }
 
@@ -73,10 +78,13 @@ public record Recoverability(List<String> parts) {
                         + " at both.";
     }
 
-    private static String day(Moment at, ZonedDateTime now) {
+    private static String day(Moment at, ZonedDateTime now, Dates dates) {
         LocalDate day = zoned(at, now).toLocalDate();
         if (day.equals(now.toLocalDate())) {
             return "today";
+        }
+        if (dates != Dates.ENGLISH) {
+            return "on " + dates.day(day);
         }
         return "on " + format(day.getYear() == now.getYear() ? "d MMMM" : "d MMMM uuuu", at, now);
     }

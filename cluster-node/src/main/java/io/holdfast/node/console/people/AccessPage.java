@@ -57,6 +57,7 @@ public record AccessPage(
                                 api -> api.resources(Resource.Type.SIGN_ON.word()))
                         .value()
                         .stream()
+                        .filter(r -> r.name().equals(SignOn.name(false)))
                         .findFirst()
                         .map(r -> SignOn.of(r.info())),
                 visit.field("skip").matches("\\d{1,6}")

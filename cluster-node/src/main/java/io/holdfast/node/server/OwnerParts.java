@@ -1,0 +1,76 @@
+package io.holdfast.node.server;
+
+import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.node.alerts.Courier;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.history.OwnerFeed;
+import io.holdfast.node.init.ClusterFiles;
+import io.holdfast.node.init.Seal;
+import io.holdfast.node.record.ClusterLog;
+import io.holdfast.node.record.Peers;
+import io.holdfast.node.service.NodeService;
+import io.holdfast.node.service.OwnerPost;
+import io.holdfast.node.service.OwnerService;
+import io.holdfast.node.site.SiteController;
+import io.holdfast.standard.Site;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Wires what a node does for data owners, and sends their messages while it leads. */
+final class OwnerParts implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(OwnerParts.class);
+    private static final Duration CATALOG_PATIENCE = Duration.ofSeconds(3);
+    private static final Duration BUSY = Duration.ofSeconds(5);
+    private static final Duration CALM = Duration.ofSeconds(50);
+
+    final OwnerService api;
+    final OwnerFeed feed;
+    private final Thread sender;
+
+    OwnerParts(
+            NodeConfig config,
+            TlsMaterial tls,
+            NodeService node,
+            ClusterLog log,
+            Peers peers,
+            SiteController controller,
+            InstantSource clock)
+            throws IOException {
+        // A witness has no key of the cluster, serves no portal, and never leads.
+        Seal seal =
+                config.site() == Site.WITNESS
+                        ? Seal.random(new SecureRandom())
+                        : Seal.of(ClusterFiles.readClusterKey(config.identity()));
+        this.api = new OwnerService(node.serving(), log, node, tls, seal, clock);
+        this.feed =
+                new OwnerFeed(log::state, at -> peers.catalog(at, CATALOG_PATIENCE), seal, clock);
+        OwnerPost post =
+                new OwnerPost(
+                        log, Courier.of(config.node(), config.data(), tls.key()), seal, clock);
+        this.sender = Thread.ofVirtual().name("owner-post").start(() -> send(post, controller));
+    }
+
+    private static void send(OwnerPost post, SiteController controller) {
+        while (!Thread.currentThread().isInterrupted()) {
+            try {
+                controller.tempo().rest(BUSY, CALM);
+                if (controller.serves()) {
+                    post.round(controller::serves);
+                }
+            } catch (InterruptedException e) {
+                return;
+            } catch (RuntimeException e) {
+                LOG.warn("Looking for what to tell data owners has failed, and is tried again", e);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        sender.interrupt();
+    }
+}

@@ -1,0 +1,142 @@
+package io.holdfast.node.service;
+
+import com.google.common.collect.MapMaker;
+import io.holdfast.node.api.OwnerApi;
+import io.holdfast.node.record.OwnerNotes;
+import io.holdfast.node.record.Owners;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.node.view.Needs.Fact;
+import io.holdfast.node.view.OwnerNeeds.Matter;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Resource;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** What needs somebody among data owners and portals. Worked out again when the record has other such resources, and every minute. Thread-safe. */
+public final class OwnerFacts {
+    /** So long before its end a portal's certificate is named. */
+    private static final Duration WARNED = Duration.ofDays(30);
+
+    private static final Duration KEPT = Duration.ofMinutes(1);
+    private static final List<Resource.Type> MADE_OF =
+            List.of(
+                    Resource.Type.OWNER,
+                    Resource.Type.OWNER_NOTE,
+                    Resource.Type.VERDICT,
+                    Resource.Type.ACCOUNT,
+                    Resource.Type.PORTAL);
+
+    /** By the list of clients that they were made of. */
+    private static final Map<List<VersionedResource>, Found> FOUND =
+            new MapMaker().weakKeys().makeMap();
+
+    /** @param of the very lists of the other types */
+    private record Found(List<List<VersionedResource>> of, Instant at, List<Fact> facts) {}
+
+    private OwnerFacts() {}
+
+    /** For status and alerts. */
+    @SuppressWarnings("ReferenceEquality") // a list that has changed is another one
+    public static Stream<Fact> of(ClusterState state, Instant now) {
+        List<List<VersionedResource>> lists = MADE_OF.stream().map(state::resources).toList();
+        Found before = FOUND.get(state.resources(Resource.Type.CLIENT));
+        if (before != null
+                && Duration.between(before.at(), now).abs().compareTo(KEPT) < 0
+                && IntStream.range(0, lists.size())
+                        .allMatch(i -> lists.get(i) == before.of().get(i))) {
+            return before.facts().stream();
+        }
+        List<Fact> facts =
+                Stream.of(
+                                Verdicts.facts(state, now),
+                                asking(state),
+                                declined(state),
+                                orphaned(state),
+                                portals(state, now))
+                        .flatMap(some -> some)
+                        .toList();
+        FOUND.put(state.resources(Resource.Type.CLIENT), new Found(lists, now, facts));
+        return facts.stream();
+    }
+
+    private static Stream<RecordView.Client> inUse(ClusterState state, Stream<UUID> ids) {
+        RecordView record = RecordView.in(state);
+        return ids.flatMap(id -> record.client(id).stream())
+                .filter(client -> !client.view().retired());
+    }
+
+    /** An owner who was satisfied since waits for nothing. */
+    private static Stream<Fact> asking(ClusterState state) {
+        RecordView record = RecordView.in(state);
+        return new TreeMap<>(OwnerNotes.newestMessages(state))
+                .entrySet().stream()
+                        .filter(last -> last.getValue().ofOwner())
+                        .filter(last ->
+                                Verdicts.of(state, last.getKey()).stream()
+                                        .noneMatch(v ->
+                                                Verdicts.isGood(v)
+                                                        && Verdicts.beganMicros(v)
+                                                                > last.getValue().at().micros()))
+                        .flatMap(last ->
+                                record
+                                        .client(last.getKey())
+                                        .<Fact>map(client ->
+                                                new Fact.OfOwners(
+                                                        Matter.ASKS,
+                                                        client.view().name(),
+                                                        last.getValue().at().micros()))
+                                        .stream());
+    }
+
+    private static Stream<Fact> declined(ClusterState state) {
+        return inUse(state, OwnerNotes.declined(state))
+                .filter(client ->
+                        OwnerNotes.handover(
+                                        state, state.resource(client.id()).orElseThrow().resource())
+                                .map(OwnerApi.Handover::declinedBy)
+                                .isPresent())
+                .map(client -> new Fact.OfOwners(Matter.DECLINED, client.view().name(), 0));
+    }
+
+    private static Stream<Fact> orphaned(ClusterState state) {
+        return state.resources(Resource.Type.OWNER).stream()
+                .map(owner -> Owners.read(owner.resource()))
+                .filter(owner ->
+                        Owners.people(state, owner).isEmpty()
+                                && inUse(state, Owners.clientsOfOwner(state, owner.name()).stream())
+                                        .findAny()
+                                        .isPresent())
+                .map(owner -> new Fact.OfOwners(Matter.ORPHANED, owner.name(), 0));
+    }
+
+    private static Stream<Fact> portals(ClusterState state, Instant now) {
+        return state.resources(Resource.Type.PORTAL).stream()
+                .map(VersionedResource::resource)
+                .flatMap(portal ->
+                        until(portal)
+                                .filter(end -> end.isBefore(now.plus(WARNED)))
+                                .<Fact>map(end ->
+                                        new Fact.OfOwners(
+                                                Matter.PORTAL_ENDS,
+                                                portal.name(),
+                                                end.toEpochMilli() * 1000))
+                                .stream());
+    }
+
+    private static Optional<Instant> until(Resource portal) {
+        try {
+            return Optional.of(Instant.parse(portal.info().getOrDefault("until", "")));
+        } catch (DateTimeParseException e) {
+            return Optional.empty(); // no command has written it
+        }
+    }
+}

@@ -1,0 +1,52 @@
+package io.holdfast.node.api;
+
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
+
+/** The languages in which a data owner can have dates, on pages and in messages. */
+public enum Dates {
+    /** 3 Dec 2026, 22:00. */
+    ENGLISH("English", "en", "d MMM uuuu", ", HH:mm"),
+    /** Dec 3, 2026, 10:00 PM. */
+    AMERICAN("English (US)", "en", "MMM d, uuuu", ", h:mm a"),
+    /** 3. Dez. 2026, 22:00. */
+    GERMAN("Deutsch", "de", "d. MMM uuuu", ", HH:mm"),
+    /** 3 dic 2026, 22:00. */
+    SPANISH("Español", "es", "d MMM uuuu", ", HH:mm"),
+    /** 3 déc. 2026, 22:00. */
+    FRENCH("Français", "fr", "d MMM uuuu", ", HH:mm"),
+    /** 3 Ara 2026 22:00. */
+    TURKISH("Türkçe", "tr", "d MMM uuuu", " HH:mm"),
+    /** 2026年12月3日 22:00. */
+    JAPANESE("日本語", "ja", "uuuu年M月d日", " HH:mm"),
+    /** 2026-12-03 22:00. */
+    ISO("ISO 8601", "en", "uuuu-MM-dd", " HH:mm");
+
+    private final String title;
+    private final DateTimeFormatter day;
+    private final DateTimeFormatter time;
+
+    Dates(String title, String language, String day, String clock) {
+        this.title = title;
+        this.day = DateTimeFormatter.ofPattern(day, Locale.of(language));
+        this.time = DateTimeFormatter.ofPattern(day + clock, Locale.of(language));
+    }
+
+    /** What those call it who speak it. */
+    public String title() {
+        return title;
+    }
+
+    /** A day. */
+    public String day(LocalDate date) {
+        return day.format(date);
+    }
+
+    /** Day and time of a moment. */
+    public String time(Moment at, ZoneId zone) {
+        return time.format(Instant.ofEpochMilli(at.micros() / 1000).atZone(zone));
+    }
+}

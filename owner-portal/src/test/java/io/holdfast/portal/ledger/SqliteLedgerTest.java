@@ -1,0 +1,14 @@
+package io.holdfast.portal.ledger;
+
+import io.holdfast.node.config.PortalConfig;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+
+@Tag("slow")
+class SqliteLedgerTest extends LedgerContractTest {
+    @Override
+    Optional<PortalConfig.MariaDb> database(Path folder) {
+        return Optional.empty();
+    }
+}
