@@ -96,7 +96,7 @@ public final class GrownCluster {
         this.stores = stores;
     }
 
-    /** FOLDER PASSPHRASE_FILE CLIENTS BACKUPS_OF_EACH; the folder is the one that {@code init} has made. */
+    /** FOLDER PASSPHRASE_FILE CLIENTS BACKUPS_OF_EACH [PORTAL_FOLDER]; the first is the one that {@code init} has made. With the last, see {@link GrownOwners}. */
     public static void main(String[] args) throws Exception {
         NodeConfig local = NodeConfig.load(Path.of(args[0], "nodes/l1/node.yml"));
         NodeConfig dr = NodeConfig.load(Path.of(args[0], "nodes/d1/node.yml"));
@@ -116,6 +116,10 @@ public final class GrownCluster {
                     Files.readString(Path.of(args[1])).strip(),
                     Integer.parseInt(args[2]),
                     Integer.parseInt(args[3]));
+            if (args.length > 4) {
+                new GrownOwners(Path.of(args[0]), Files.readString(Path.of(args[1])).strip(), local)
+                        .grow(grown.state, Path.of(args[4]), grown::put);
+            }
             for (NodeConfig node : List.of(local, dr)) {
                 Snapshots.plant(
                         node.data().resolve("raft"),
