@@ -49,6 +49,12 @@ final class ResourceSection extends Section {
 
         ResolveTable of(ResourceSection resources) {
             ResolveTable known = table;
+            return known != null ? known : make(resources);
+        }
+
+        /** Once: hundreds of threads may ask at the same moment, and each would read every client. */
+        private synchronized ResolveTable make(ResourceSection resources) {
+            ResolveTable known = table;
             if (known == null) {
                 List<Resource> all = new ArrayList<>();
                 for (Resource.Type type : TYPES) {
