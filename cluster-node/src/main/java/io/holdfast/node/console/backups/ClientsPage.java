@@ -113,7 +113,9 @@ public record ClientsPage(
                 && client.pointsAtOneSite() >= client.points()) {
             return "no point at both sites";
         }
-        if (!client.retired() && resource(client).drAddress().isPresent()) {
+        if (!client.retired()
+                && (resource(client).drAddress().isPresent()
+                        || resource(client).isAtNeitherSite())) {
             return "backups go on";
         }
         return client.critical() && !client.retired()

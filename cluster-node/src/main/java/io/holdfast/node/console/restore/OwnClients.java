@@ -4,6 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.console.Visit;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
@@ -71,6 +72,8 @@ public record OwnClients(List<ResourceView> all, boolean atDr) {
     }
 
     private boolean hasAgent(ResourceView client) {
-        return !atDr || client.info().containsKey("drAddress");
+        return !atDr
+                || client.info().containsKey("drAddress")
+                || ClientResource.of(client.toResource()).isAtNeitherSite();
     }
 }

@@ -130,7 +130,9 @@ public record ReplicationTable(
                 rows,
                 gaps.stream().distinct().toList(),
                 standIns,
-                clients.size() - standIns,
+                clients.stream()
+                        .filter(c -> c.drAddress().isEmpty() && !c.isAtNeitherSite())
+                        .count(),
                 examples);
     }
 
