@@ -29,6 +29,7 @@
         </ul>
         <p class="note">Tick what you want on this page, or nothing for the whole folder. @if(model.entries().size() > RestorePages.ROWS)<a href="${model.link(model.path()) + "&skip=" + (model.skip() + RestorePages.ROWS)}">Next ${RestorePages.ROWS}</a>@endif</p>
       @endif
+      @if(!model.point().dumps().isEmpty())<p class="note">Of ${String.join(", ", model.point().dumps())} you get the files of a dump, in a new folder. The backup team can bring a database itself back.</p>@endif
       @template.where(stay, system, model.others())
       <div class="row"><button class="btn primary">Continue</button><a class="btn quiet" href="/">Not now</a></div>
     </form>

@@ -11,6 +11,9 @@
   @elseif(!model.backups().isEmpty() && !BrowseStep.isWhole(model.backups().getFirst()))
     <div class="notice gap">@template.kit.i("info")<div>The newer backup of ${Words.date(model.backups().getFirst().backupTime())} is incomplete.</div></div>
   @endif
+  @if(!piece.dumps().isEmpty())
+    <div class="notice gap">@template.kit.i("info")<div>This page restores a dump as files. Bring back what was dumped:@for(String dump : piece.dumps()) <a href="${Links.to("/do/restore", "0", piece.piece() + ":" + dump)}">${dump}</a>@endfor</div></div>
+  @endif
   <div class="cols wide">
     <section class="stack" aria-labelledby="path">
       <header class="row apart"><h2 id="path" class="path">@for(String folder : model.above())<a href="${model.link(folder)}">${folder.equals(piece.root()) ? folder : Selection.name(folder)}</a>${folder.equals("/") ? " " : " / "}@endfor${model.above().isEmpty() ? model.path() : Selection.name(model.path())}</h2>

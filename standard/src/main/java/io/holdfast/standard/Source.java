@@ -49,6 +49,18 @@ public record Source(String method, String what, List<Param> params) {
     private static final Set<String> OF_FILES =
             Set.of("one-file-system", "overwrite", "dry-run", "numeric-owners", "unprivileged");
 
+    /** What a node adds to the output of a restore, whatever its method. */
+    private static final Set<String> HOW =
+            Set.of(
+                    "from:",
+                    "include:",
+                    "without:",
+                    "grant:",
+                    "overwrite",
+                    "overwrite:",
+                    "dry-run",
+                    "numeric-owners");
+
     /** Checks the method's name, and copies the list. */
     public Source {
         params = List.copyOf(params);
@@ -117,6 +129,12 @@ public record Source(String method, String what, List<Param> params) {
             params.removeFirst();
             params.addAll(0, words.stream().skip(1).map(Identifier::positional).toList());
         }
+        if (method.equals(FILES)) {
+            params.replaceAll(p ->
+                    p instanceof Positional && leadsElsewhere(p)
+                            ? new KeyValue("IP", p.value())
+                            : p);
+        }
         return isOwnFiles(method, params)
                 ? Optional.empty()
                 : Optional.of(new Source(method, identifier.location(), params));
@@ -158,7 +176,24 @@ public record Source(String method, String what, List<Param> params) {
 
     /** What an identifier reads or writes, as people write it: a named source, or a path. */
     public static String place(Identifier identifier) {
-        return of(identifier).map(Source::toString).orElse(identifier.location());
+        return of(identifier.method().equals("WRITE") ? where(identifier) : identifier)
+                .map(Source::toString)
+                .orElse(identifier.location());
+    }
+
+    /** The output of a restore without the params that say how it is done. */
+    public static Identifier where(Identifier output) {
+        return new Identifier(
+                output.endpoint(),
+                output.method(),
+                output.params().stream()
+                        .filter(p ->
+                                !HOW.contains(
+                                        p instanceof KeyValue(String key, _)
+                                                ? key + ":"
+                                                : p.value()))
+                        .toList(),
+                output.location());
     }
 
     /** The method as it stands in an identifier. */
@@ -178,6 +213,17 @@ public record Source(String method, String what, List<Param> params) {
             all.addFirst(new Positional(word()));
         }
         return new Identifier(agent, direction, all, what);
+    }
+
+    /**
+     * The input that reads a source.
+     *
+     * @param ofFiles how a path is read; a named source says that itself
+     */
+    public static Identifier input(Endpoint agent, String source, List<Param> ofFiles) {
+        return isNamed(source)
+                ? parse(source).identifier(agent, "READ")
+                : new Identifier(agent, "READ", ofFiles, source);
     }
 
     /** Where a source stands in the tree of a piece: a path as it is, a named one in a folder of its method. */

@@ -75,6 +75,13 @@ class SourceTest {
     }
 
     @Test
+    void thePlaceOfARestoreSaysNothingOfHow() {
+        Identifier output =
+                Identifier.parse(AGENT + "?WRITE:postgres,server:b,dry-run,from:x,grant:y?copy");
+        assertThat(Source.place(output)).isEqualTo("postgres://copy?server:b");
+    }
+
+    @Test
     void severalSourcesNeedEachTheirMethod() {
         Identifier input = read(":snap,source:/etc,source:postgres://a,source:postgres://b?/");
         assertThat(Source.methodsOf(input)).containsExactly("snap", "postgres");

@@ -49,17 +49,6 @@ final class JobCommand {
                 "             '10.10.11.22:3456?WRITE:postgres?copy'"
             })
     static final class Run extends ApiCommand {
-        /** The params of an output that say how to restore, and not where. */
-        private static final List<String> OF_RESTORE =
-                List.of(
-                        "from:",
-                        "include:",
-                        "without:",
-                        "overwrite",
-                        "overwrite:",
-                        "dry-run",
-                        "numeric-owners");
-
         @Parameters(index = "0", paramLabel = "INPUT", description = "HOST:PORT?READ...?LOCATION")
         private String from = "";
 
@@ -183,14 +172,7 @@ final class JobCommand {
                     PieceChoice.find(cluster, input.param("piece").orElseThrow(), null).piece();
             requireKeptAt(piece, input);
             String client = clientAt(cluster, target.endpoint()).id().toString();
-            Identifier place =
-                    new Identifier(
-                            target.endpoint(),
-                            target.method(),
-                            target.params().stream()
-                                    .filter(p -> !OF_RESTORE.contains(name(p)))
-                                    .toList(),
-                            target.location());
+            Identifier place = Source.where(target);
             Optional<Source> named = Source.of(place);
             if (named.isEmpty()
                     && !place.params().stream().allMatch(p -> name(p).equals("files"))) {
@@ -199,8 +181,7 @@ final class JobCommand {
                         "A restore of files would not follow the parameter '"
                                 + name(place.params().getLast())
                                 + "'; nothing was started.",
-                        "Write HOST:PORT?WRITE?FOLDER, with any of: "
-                                + String.join(" ", OF_RESTORE));
+                        "Write HOST:PORT?WRITE?FOLDER, with any of from:PATH, include:PATH, overwrite, dry-run and numeric-owners.");
             }
             String from =
                     target.param("from")

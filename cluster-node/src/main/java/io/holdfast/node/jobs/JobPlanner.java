@@ -147,7 +147,7 @@ public final class JobPlanner {
         }
         parts.forEach(part -> read.add(new KeyValue(Source.PARAM, part)));
         DeviceResource device = lookup.device(client);
-        Identifier input = NamedSources.input(client.view().address(), source, read);
+        Identifier input = Source.input(client.view().address(), source, read);
         Identifier output =
                 new Identifier(
                         device.storage(),
@@ -193,7 +193,7 @@ public final class JobPlanner {
                 Optional.empty(),
                 List.of(
                         new Job.Pair(
-                                NamedSources.input(client.address(), row.dataPiece(), read),
+                                Source.input(client.address(), row.dataPiece(), read),
                                 Identifier.parse(row.location()))));
     }
 
@@ -261,7 +261,7 @@ public final class JobPlanner {
             // A data owner's copy would bring back, for all users, programs that were mended since.
             params.add(UNPRIVILEGED);
         }
-        List<String> wanted = inPiece(row.root(), include);
+        List<String> wanted = NamedSources.wanted(row, folder, from, inPiece(row.root(), include));
         if (from != null && !from.isEmpty()) {
             params.add(new KeyValue(FROM, from));
         }
@@ -271,7 +271,7 @@ public final class JobPlanner {
         if (grant != null) {
             params.add(new KeyValue(GRANT, grant));
         }
-        Identifier output = NamedSources.output(row, target.view().address(), folder, params);
+        Identifier output = NamedSources.output(target.view().address(), folder, params);
         return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
     }
 

@@ -20,41 +20,62 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The part of planning that concerns named {@link Source}s, such as databases. It knows no method but files. Pure. */
-public final class NamedSources {
+final class NamedSources {
     /** Each reads what the other has dumped. */
     private static final Set<String> MYSQL = Set.of("mariadb", "mysql");
 
     private NamedSources() {}
 
-    /**
-     * The input that reads a source.
-     *
-     * @param ofFiles how a path is read; a named source says that itself
-     */
-    public static Identifier input(Endpoint agent, String source, List<Param> ofFiles) {
-        return Source.isNamed(source)
-                ? Source.parse(source).identifier(agent, "READ")
-                : new Identifier(agent, "READ", ofFiles, source);
-    }
-
     /** The output that restores into a folder, or into what a named source names. */
-    static Identifier output(CatalogRecord row, Endpoint agent, String target, List<Param> how) {
+    static Identifier output(Endpoint agent, String target, List<Param> how) {
         if (Source.isNamed(target)) {
             ClientResource.requireNamed(target, true);
             Source named = Source.parse(target);
             List<Param> all = Stream.concat(named.params().stream(), how.stream()).toList();
             return new Source(named.method(), named.what(), all).identifier(agent, "WRITE");
         }
-        Optional<String> own = namedIn(row).filter(_ -> Source.isInFolder(target)).findFirst();
-        if (own.isPresent()) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    target + " is no folder of the client: it holds a dump within the backup",
-                    "Restore the files to a new folder. Or let the backup team bring back what was"
-                            + " dumped: "
-                            + command(row, own.get()));
-        }
         return new Identifier(agent, "WRITE", how, target);
+    }
+
+    /**
+     * What a restore writes, as paths below the piece's root. A dump has no old place among the client's files, so a restore
+     * to where all was leaves it out.
+     *
+     * @param chosen none for everything
+     * @throws ApiException when dumps alone are to go to their old place
+     */
+    static List<String> wanted(
+            CatalogRecord row, String target, @Nullable String from, List<String> chosen) {
+        Optional<String> named = namedIn(row).findFirst();
+        boolean inPlace =
+                target.equals("/") && row.root().equals("/") && (from == null || from.isEmpty());
+        if (named.isEmpty() || !inPlace && !Source.isInFolder(target)) {
+            return chosen;
+        }
+        List<String> files = pathsIn(row);
+        if (inPlace && chosen.isEmpty() && !files.isEmpty()) {
+            return files.contains("") ? List.of() : files; // all of / cannot be named without them
+        }
+        if (inPlace
+                && !chosen.isEmpty()
+                && chosen.stream().noneMatch(path -> Source.isInFolder("/" + path))) {
+            return chosen;
+        }
+        throw new ApiException(
+                ApiException.Kind.USAGE,
+                named.get() + " has no old place among the client's files",
+                "Restore its files to a new folder. Or bring back what it was: "
+                        + command(row, named.get()));
+    }
+
+    /** The sources that are the client's own files, below {@code /}. */
+    private static List<String> pathsIn(CatalogRecord row) {
+        return row.optional()
+                .getOrDefault(JobPlanner.SOURCES, "")
+                .lines()
+                .filter(source -> !Source.isNamed(source) && !Shrinkage.hasFailed(row, source))
+                .map(source -> source.substring(1))
+                .toList();
     }
 
     private static Stream<String> namedIn(CatalogRecord row) {
@@ -121,7 +142,11 @@ public final class NamedSources {
                         NamedSource.newBuilder()
                                 .setSource(source)
                                 .setInput(
-                                        lookup.physical(input(input.endpoint(), source, List.of()))
+                                        lookup.physical(
+                                                        Source.input(
+                                                                input.endpoint(),
+                                                                source,
+                                                                List.of()))
                                                 .toString())
                                 .build())
                 .toList();
@@ -156,21 +181,27 @@ public final class NamedSources {
         return JobPlanner.pieceOf(restore.job())
                 .flatMap(piece -> JobPlanner.makerOf(state, piece))
                 .flatMap(JobRecord::row)
-                .flatMap(row -> {
-                    List<String> dumps =
-                            namedIn(row)
-                                    .filter(source -> !Source.parse(source).isTree())
-                                    .filter(source -> has(row, source))
-                                    .filter(source -> isWanted(row, output, Source.path(source)))
-                                    .toList();
-                    return dumps.stream()
-                            .findFirst()
-                            .map(first ->
-                                    "This has only the dump's files of "
-                                            + AgentWords.line(String.join(", ", dumps))
-                                            + ". To bring back what was dumped: "
-                                            + command(row, first));
-                });
+                .flatMap(row -> asFiles(row, output));
+    }
+
+    private static Optional<String> asFiles(CatalogRecord row, Identifier output) {
+        boolean leftOut =
+                !pathsIn(row).isEmpty()
+                        && JobPlanner.includes(output).equals(pathsIn(row))
+                        && output.location().equals("/");
+        List<String> dumps =
+                namedIn(row)
+                        .filter(source -> !Source.parse(source).isTree() && has(row, source))
+                        .filter(source -> leftOut || isWanted(row, output, Source.path(source)))
+                        .toList();
+        return dumps.stream()
+                .findFirst()
+                .map(first ->
+                        "This has %s of %s. To bring back what was dumped: %s"
+                                .formatted(
+                                        leftOut ? "nothing" : "only the dump's files",
+                                        AgentWords.line(String.join(", ", dumps)),
+                                        command(row, first)));
     }
 
     private static boolean isWanted(CatalogRecord row, Identifier output, String folder) {

@@ -69,7 +69,7 @@ public enum Kind {
                     "maxShrink",
                     "PERCENT",
                     "A backup warns, and displaces no good one, when a source of ten files or more has"
-                            + " lost more of them than that. Default: 50.")),
+                            + " lost more of them than that, or a dump more of its bytes. Default: 50.")),
     /** Where backups go. */
     DEVICE(
             Resource.Type.DEVICE,
@@ -166,7 +166,7 @@ public enum Kind {
             Field.optional(
                     "runLimit",
                     "TIME",
-                    "How long each of the two may take, as in 10m. Default: 1h."),
+                    "How long each of the two may take, and a dump may write nothing, as in 10m. Default: 1h."),
             Field.optional("bandwidth", "SIZE", "It sends no more within a second, as in 10MB."),
             Field.optional(
                     "tag",

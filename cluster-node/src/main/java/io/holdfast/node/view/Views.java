@@ -17,7 +17,6 @@ import io.holdfast.node.jobs.Checkpoints;
 import io.holdfast.node.jobs.JobJournal;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobRunner;
-import io.holdfast.node.jobs.NamedSources;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergentJob;
@@ -33,6 +32,7 @@ import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -345,7 +345,7 @@ public final class Views {
     }
 
     private static String source(RecordView.Client client) {
-        return NamedSources.input(client.view().address(), client.view().sourcePath(), List.of())
+        return Source.input(client.view().address(), client.view().sourcePath(), List.of())
                 .toString();
     }
 

@@ -49,6 +49,15 @@ class OldNodesTest {
                 .hasMessageContaining("node d2");
     }
 
+    /** An old node cannot read such a client at all. */
+    @Test
+    void soDoesASourceThatNamesAMethod() {
+        TestCluster cluster = TestCluster.create();
+        cluster.set(TestCluster.CRIT, Map.of("sourcePath", "/etc\npostgres://orders"));
+        assertThatThrownBy(() -> mixed.requireKnown(client(cluster)))
+                .hasMessageContaining("node d2");
+    }
+
     private static Command client(TestCluster cluster) {
         return put(cluster.state().resource(TestCluster.CRIT).orElseThrow().resource());
     }

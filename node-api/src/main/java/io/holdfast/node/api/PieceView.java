@@ -66,6 +66,13 @@ public record PieceView(
         return optional.getOrDefault("sources", dataPiece).lines().toList();
     }
 
+    /** The sources that it has as dumps, of databases for example: as files they do not come back as what they were. */
+    public List<String> dumps() {
+        return sources().stream()
+                .filter(s -> Source.isNamed(s) && !Source.parse(s).isTree())
+                .toList();
+    }
+
     /** Which of the sources it should have and does not have whole: a disk was not mounted, for example. */
     public List<String> lacks() {
         return optional.getOrDefault("lacks", "").lines().toList();

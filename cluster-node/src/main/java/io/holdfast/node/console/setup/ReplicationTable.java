@@ -7,7 +7,6 @@ import io.holdfast.modeswitch.Resolver;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.Clients;
-import io.holdfast.node.jobs.NamedSources;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DeviceResource;
@@ -18,6 +17,7 @@ import io.holdfast.standard.Identifier;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -178,7 +178,7 @@ public record ReplicationTable(
                 uses.add(
                         new Use(
                                 "client " + c.name(),
-                                NamedSources.input(c.address(), c.sourcePath(), List.of()),
+                                Source.input(c.address(), c.sourcePath(), List.of()),
                                 List.of(c.name()))));
         return uses;
     }
