@@ -1,6 +1,7 @@
 package io.holdfast.agent;
 
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.OwnFiles;
 import io.holdfast.agent.stream.Said;
 import io.holdfast.standard.BackupRules;
 import java.io.IOException;
@@ -8,12 +9,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFileAttributes;
-import java.nio.file.attribute.PosixFilePermission;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -24,8 +21,6 @@ import java.util.function.Consumer;
  */
 public final class Hooks {
     private static final long POLL_MILLIS = 100;
-    private static final Set<PosixFilePermission> BY_OTHERS =
-            Set.of(PosixFilePermission.GROUP_WRITE, PosixFilePermission.OTHERS_WRITE);
 
     private final Path folder;
 
@@ -173,10 +168,7 @@ public final class Hooks {
                             + namer);
         }
         for (Path path : new Path[] {folder, program.toRealPath()}) {
-            PosixFileAttributes file = Files.readAttributes(path, PosixFileAttributes.class);
-            String owner = file.owner().getName();
-            if (!Collections.disjoint(file.permissions(), BY_OTHERS)
-                    || !owner.equals("root") && !owner.equals(System.getProperty("user.name"))) {
+            if (!OwnFiles.isOwn(path)) {
                 throw new IOException(
                         "Others than root and the "
                                 + runner

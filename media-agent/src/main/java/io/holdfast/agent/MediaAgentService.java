@@ -3,10 +3,12 @@ package io.holdfast.agent;
 import io.grpc.Channel;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.database.Databases;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.files.FilesMethod;
 import io.holdfast.agent.files.ListJob;
 import io.holdfast.agent.files.SnapMethod;
+import io.holdfast.agent.files.VolumeMethod;
 import io.holdfast.agent.find.IndexSearch;
 import io.holdfast.agent.find.NameIndex;
 import io.holdfast.agent.method.Method;
@@ -132,7 +134,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             String version,
             InstantSource clock) {}
 
-    /** A service for files and their snapshots; jobs that ran when the agent died are finished now. */
+    /** A service for files, their snapshots and databases; jobs that ran when the agent died are finished now. */
     public MediaAgentService(Options options) throws IOException {
         this(options, List.of());
     }
@@ -146,10 +148,13 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         FilesMethod files =
                 new FilesMethod(
                         options.version(), cacheFolder(), options.workers(), options.clock());
-        List<Method> more = new ArrayList<>(others);
-        more.addFirst(
-                new SnapMethod(files, options.dataDir().resolve("snapshots"), options.clock()));
-        Methods methods = new Methods(files, more);
+        Path home = options.dataDir();
+        Method snap = new SnapMethod(files, home.resolve("snapshots"), options.clock());
+        List<Method> more = new ArrayList<>(List.of(new VolumeMethod(snap, files, home)));
+        more.addAll(others);
+        more.addAll(Databases.methods(home, options.version()));
+        VolumeMethod.clearLeftovers(home);
+        Methods methods = new Methods(new VolumeMethod(files, files, home), more);
         List.of("READ", "WRITE", "LIST").forEach(name -> versions.put(name, options.version()));
         methods.all().forEach(method -> versions.put(method.name(), method.version()));
         this.names =

@@ -29,7 +29,8 @@ import java.util.function.Predicate;
 final class SmallCluster implements AutoCloseable {
     static final String CLIENT = "crit";
 
-    private final int network;
+    private final String localNet;
+    private final String drNet;
     final Path folder;
 
     /** A file with what opens every backup. */
@@ -59,8 +60,19 @@ final class SmallCluster implements AutoCloseable {
         return new SmallCluster(network, _ -> {}, false);
     }
 
+    /** At the addresses of the article, which this machine must have: 10.10.11.x, and 10.50.4.x at DR. */
+    static SmallCluster ofTheArticle() throws Exception {
+        return new SmallCluster("10.10.11.", "10.50.4.", _ -> {}, true);
+    }
+
     private SmallCluster(int network, Before before, boolean withDr) throws Exception {
-        this.network = network;
+        this("127." + network + ".1.", "127." + network + ".2.", before, withDr);
+    }
+
+    private SmallCluster(String localNet, String drNet, Before before, boolean withDr)
+            throws Exception {
+        this.localNet = localNet;
+        this.drNet = drNet;
         folder = Files.createTempDirectory("holdfast-small-");
         passphrase = folder.resolve("passphrase");
         Path cluster = folder.resolve("cluster");
@@ -87,11 +99,11 @@ final class SmallCluster implements AutoCloseable {
     }
 
     String local(int host) {
-        return "127." + network + ".1." + host;
+        return localNet + host;
     }
 
     String dr(int host) {
-        return "127." + network + ".2." + host;
+        return drNet + host;
     }
 
     /** What a test prepares on a cluster that was made and not started. */

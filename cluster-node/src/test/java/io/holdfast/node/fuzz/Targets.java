@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.holdfast.agent.AgentConfig;
+import io.holdfast.agent.database.MariaDbScript;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.files.FileCache;
 import io.holdfast.agent.find.IndexSearch;
@@ -78,6 +79,7 @@ import io.holdfast.standard.ResourceFormat;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -134,6 +136,7 @@ final class Targets {
     static List<Target> all(Path temp) throws Exception {
         Targets all = new Targets(temp);
         all.texts();
+        all.sources();
         all.people();
         all.frames();
         all.names();
@@ -152,6 +155,39 @@ final class Targets {
                         Optional.empty(),
                         bytes -> parser.accept(new String(bytes, StandardCharsets.UTF_8)),
                         FORMAT));
+    }
+
+    private void sources() {
+        text(
+                "source",
+                text -> {
+                    String printed = Source.parse(text).toString();
+                    require(
+                            Source.parse(printed).equals(Source.parse(text)),
+                            "it is read as it is printed");
+                    require(
+                            Source.at(Source.path(printed)).equals(Optional.of(printed)),
+                            "its folder names it");
+                },
+                "postgres://orders?server:two",
+                "snap:///SN/.snap1%3F?10.10.11.99,Disk1");
+        String dump =
+                """
+                INSERT INTO `a` (`x`) VALUES (1);
+                  `id` int DEFAULT nextval(`shop`.`s`),
+                ALTER DATABASE `shop` COLLATE x ;
+                DELIMITER ;;
+                /*!50003 CREATE*/ /*!50017 DEFINER=`a`@`b`*/ /*!50003 TRIGGER shop.t FOR EACH ROW */;;
+                """;
+        targets.add(
+                new Target(
+                        "mariadb-dump",
+                        List.of(dump.getBytes(StandardCharsets.UTF_8)),
+                        Optional.empty(),
+                        bytes ->
+                                MariaDbScript.of(new ByteArrayInputStream(bytes), "shop", false)
+                                        .readAllBytes(),
+                        Set.of()));
     }
 
     private void people() throws Exception {

@@ -71,6 +71,12 @@ final class Symlinks {
                 at = next;
                 continue;
             }
+            if (at.startsWith(Volume.MOUNTS)) {
+                throw new JobFailed(
+                        "The source leads through the symlink "
+                                + next.getFileName()
+                                + " of its volume; nothing was backed up. Name the real folder");
+            }
             if (++links > MOST) {
                 throw new JobFailed(
                         "Source "

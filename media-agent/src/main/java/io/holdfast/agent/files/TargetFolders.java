@@ -66,7 +66,7 @@ final class TargetFolders extends OpenFolders {
                 byte[] name = names.element();
                 FileScanner.Stat stat = makes ? statOrMake(at, name, route) : Posix.stat(at, name);
                 names.pop();
-                guarded &= Symlinks.isGuarded(Posix.fstat(at, HERE), stat);
+                guarded &= Symlinks.isGuarded(Posix.fstat(at, HERE), stat) && !route.isInVolume();
                 if (stat.type() == ManifestEntry.Type.SYMLINK) {
                     if (!guarded || !Symlinks.isOurs(stat) || ++links > Symlinks.MOST) {
                         throw new JobFailed(

@@ -30,6 +30,11 @@ final class TargetRoute {
         }
     }
 
+    /** Whether it has led into a {@link Volume}. */
+    boolean isInVolume() {
+        return ("/" + String.join("/", names)).startsWith(Volume.MOUNTS + "/");
+    }
+
     /** Notes whether the folder of the newest step had to be made. */
     void made(boolean missing) {
         made = missing;

@@ -27,7 +27,8 @@ public record Parameters(List<String> words, List<String> keys) {
                 Stream.concat(keys.stream(), moreKeys.stream()).toList());
     }
 
-    boolean takes(Identifier.Param param) {
+    /** Whether a parameter is one of them. */
+    public boolean takes(Identifier.Param param) {
         return equals(ANY)
                 || switch (param) {
                     case Identifier.Param.Positional(String word) -> words.contains(word);

@@ -3,6 +3,7 @@ package io.holdfast.agent.stream;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.Threads;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -11,6 +12,7 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -71,6 +73,29 @@ public final class Running implements AutoCloseable {
     /** What it writes. This stream ends only when the program has ended well; closing it is {@link #close}. */
     public InputStream stdout() {
         return stdout;
+    }
+
+    /** Writes a text to a program that answers in {@link #line}s. */
+    public void tell(String text) throws IOException {
+        try {
+            stdin().write(text.getBytes(StandardCharsets.UTF_8));
+            stdin().flush();
+        } catch (IOException e) {
+            finish(); // how it has ended says more than the broken pipe
+            throw new JobFailed(name + " has ended too early");
+        }
+    }
+
+    /** Waits for its next line, of at most 64 KiB; without the line break. */
+    public String line() throws IOException {
+        ByteArrayOutputStream line = new ByteArrayOutputStream();
+        for (int b = stdout.read(); b != '\n'; b = stdout.read()) {
+            if (b < 0 || line.size() == BLOCK_BYTES) {
+                throw new JobFailed(name + " has not answered with a line");
+            }
+            line.write(b);
+        }
+        return line.toString(StandardCharsets.UTF_8);
     }
 
     /** Whether it has not ended yet. */

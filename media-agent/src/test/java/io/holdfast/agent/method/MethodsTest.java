@@ -112,8 +112,8 @@ class MethodsTest {
 
     @Test
     void anUnknownMethodOrParameterIsRefusedByName() {
-        assertThatThrownBy(() -> fixture.run(backup("READ:rman", "orders")))
-                .hasMessageContaining("no method 'rman' (it has [files, snap, dump])");
+        assertThatThrownBy(() -> fixture.run(backup("READ:tape", "orders")))
+                .hasMessageContaining("no method 'tape' (it has [files, snap, dump, ");
         assertThatThrownBy(() -> fixture.run(backup("READ:dump,one-file-system", "orders")))
                 .hasMessageContaining(
                         "method dump has no parameter 'one-file-system' (it has [user:VALUE])");
@@ -140,7 +140,7 @@ class MethodsTest {
         QueryRequest.Builder query = QueryRequest.newBuilder().setContext(fixture.context());
         assertThat(fixture.agent().query(query.setMethod("dump").build()).getVersion())
                 .isEqualTo("7");
-        assertThat(fixture.agent().query(query.setMethod("rman").build()).getPresent()).isFalse();
+        assertThat(fixture.agent().query(query.setMethod("tape").build()).getPresent()).isFalse();
     }
 
     @Test

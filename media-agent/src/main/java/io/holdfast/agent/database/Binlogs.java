@@ -1,0 +1,208 @@
+package io.holdfast.agent.database;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import com.google.common.io.ByteStreams;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.Dump;
+import io.holdfast.agent.stream.Program;
+import io.holdfast.agent.stream.Stored;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The binary logs of a MariaDB server on this machine. They are stored as they are, and decoded in a restore, which may give the
+ * database another name. A position is {@code FILE,OFFSET,BIRTH}: the file's first bytes tell it from another server's of that name.
+ *
+ * @param folder where the server writes them
+ */
+record Binlogs(MariaDb server, Path folder) {
+    private static final String FILE = "(\\w[\\w.-]{0,150})";
+    private static final Pattern IN_DUMP =
+            Pattern.compile(
+                    "\n-- CHANGE MASTER TO MASTER_LOG_FILE='"
+                            + FILE
+                            + "', MASTER_LOG_POS=(\\d{1,18});");
+    private static final Pattern POSITION = Pattern.compile(FILE + ",(\\d{1,18}),(\\p{XDigit}+)");
+
+    /** The magic number, then time, type and server of the first event. */
+    private static final int BIRTH_BYTES = 13;
+
+    private static final String MAGIC = "fe62696e";
+
+    /** What is played is new to this server's own log, and must not claim an old place in it. */
+    private static final Pattern OF_THE_OLD_LOG =
+            Pattern.compile(
+                    "/\\*M?!100001 SET @@session\\.(gtid_seq_no|gtid_domain_id|server_id)=");
+
+    /** The logs, where they can be played again; else the job's log says why not. */
+    static Optional<Binlogs> of(MariaDb server, JobMonitor monitor) throws IOException {
+        if (server.server().get("logs").filter("no"::equals).isPresent()) {
+            return Optional.empty();
+        }
+        String why = "they are kept only of a MariaDB server on this machine";
+        if (!server.isMySql() && server.server().get("host").isEmpty()) {
+            String[] said =
+                    server.sql(
+                                    monitor,
+                                    "",
+                                    "SELECT @@log_bin, @@binlog_format, @@encrypt_binlog, @@log_bin_basename")
+                            .split("\t", -1);
+            Path folder = Path.of(said[3]).getParent();
+            if (!List.of(said).subList(0, 3).equals(List.of("1", "ROW", "0"))) {
+                why = "that needs log_bin, binlog_format = ROW, and no encrypt_binlog";
+            } else if (folder == null || !Files.isReadable(folder)) {
+                why = "this agent cannot read " + folder;
+            } else {
+                return Optional.of(new Binlogs(server, folder));
+            }
+        }
+        monitor.say("logs", "none are kept: " + why);
+        return Optional.empty();
+    }
+
+    /** Where a dump that begins with these bytes stands in the logs. */
+    String position(byte[] head) throws IOException {
+        Matcher found = IN_DUMP.matcher(new String(head, ISO_8859_1));
+        if (!found.find()) {
+            throw new JobFailed("The dump does not say where it stands in the binary log");
+        }
+        return found.group(1) + "," + found.group(2) + "," + birth(found.group(1));
+    }
+
+    private InputStream open(String name) throws IOException {
+        try {
+            return Files.newInputStream(folder.resolve(name), LinkOption.NOFOLLOW_LINKS);
+        } catch (NoSuchFileException e) {
+            throw new JobFailed(
+                    "the binary log " + name + " is gone. Keep logs until the next backup");
+        }
+    }
+
+    /** Also refuses any other file that the server may name. */
+    private String birth(String name) throws IOException {
+        try (InputStream in = open(name)) {
+            String hex = HexFormat.of().formatHex(in.readNBytes(BIRTH_BYTES));
+            if (!hex.startsWith(MAGIC)) {
+                throw new JobFailed(folder.resolve(name) + " is no binary log");
+            }
+            return hex.substring(MAGIC.length());
+        }
+    }
+
+    /** Adds the file of a position and all after it, as far as they are written now. */
+    void add(String position, Dump logs) throws IOException {
+        Matcher from = POSITION.matcher(position);
+        if (!from.matches() || !birth(from.group(1)).equals(from.group(3))) {
+            throw new JobFailed("that one was of another server, or its logs were reset");
+        }
+        List<String[]> files =
+                server.sql(logs.monitor(), "", "SHOW BINARY LOGS")
+                        .lines()
+                        .map(line -> line.split("\t", -1))
+                        .dropWhile(file -> !file[0].equals(from.group(1)))
+                        .toList();
+        if (files.isEmpty()) {
+            throw new JobFailed("the server no longer lists its log " + from.group(1));
+        }
+        for (String[] file : files) {
+            var _ = birth(file[0]);
+            long size = Long.parseLong(file[1]);
+            try (InputStream in = open(file[0])) {
+                if (logs.add(file[0], ByteStreams.limit(in, size)) != size) {
+                    throw new JobFailed(
+                            "the binary log " + file[0] + " is shorter than its server says");
+                }
+            }
+        }
+    }
+
+    /**
+     * Plays what followed a dump into its copy. A guest does that, who may change no other table: a statement that names the
+     * original database fails, and does not hit it.
+     */
+    static void play(
+            MariaDb server, MariaDb guest, Stored base, String original, String copy, Instant until)
+            throws IOException {
+        JobMonitor monitor = base.monitor();
+        Matcher from = POSITION.matcher(base.note(Logs.POSITION).orElse(""));
+        Stored logs = Logs.after(base);
+        if (!from.matches() || !logs.names().contains(from.group(1))) {
+            throw new JobFailed("This backup lacks its first log");
+        }
+        server.sql(
+                monitor, "", "GRANT SUPER, SET USER, BINLOG REPLAY ON *.* TO " + guest.account());
+        for (String name :
+                logs.names().stream().sorted(Comparator.comparingInt(String::length)).toList()) {
+            Program decoder =
+                    server.server()
+                            .program("mariadb-binlog", "nobody")
+                            .mayStopReading()
+                            .and(
+                                    "--no-defaults",
+                                    "--stop-datetime="
+                                            + until.toString().replace('T', ' ').replace("Z", ""))
+                            .and(
+                                    name.equals(from.group(1))
+                                            ? List.of("--start-position=" + from.group(2))
+                                            : List.of());
+            // 10.11 chooses events before it renames them. A decoder that does it after finds them
+            // in the second turn.
+            for (String chosen : List.of(original, copy)) {
+                Program choosing =
+                        decoder.and(
+                                "--rewrite-db=" + original + "->" + copy,
+                                "--database=" + chosen,
+                                "-");
+                try (InputStream statements = choosing.output(monitor, logs.open(name))) {
+                    guest.client(copy).run(monitor, new Lines(statements, Binlogs::played));
+                }
+            }
+            try (InputStream statements =
+                    decoder.and("--base64-output=decode-rows", "-")
+                            .output(monitor, logs.open(name))) {
+                warnOfSkipped(statements, original, name, monitor);
+            }
+        }
+    }
+
+    private static String played(String part, boolean begins) {
+        return begins && OF_THE_OLD_LOG.matcher(part).lookingAt() ? "" : part;
+    }
+
+    /** The decoder chooses statements by the database that their session used, and not by what they change. */
+    private static void warnOfSkipped(
+            InputStream statements, String database, String file, JobMonitor monitor)
+            throws IOException {
+        Pattern named = MariaDbScript.qualifier(database);
+        Pattern changes = Pattern.compile("(?i)\\s*(ALTER|CREATE|DROP|RENAME|TRUNCATE)\\b");
+        AtomicBoolean told = new AtomicBoolean();
+        Lines.Filter looking =
+                (part, begins) -> {
+                    if (begins
+                            && changes.matcher(part).lookingAt()
+                            && named.matcher(part).find()
+                            && !told.getAndSet(true)) {
+                        monitor.warn(
+                                "%s has statements that name %s and were not played; the first one: %.200s"
+                                        .formatted(file, database, part.strip()));
+                    }
+                    return "";
+                };
+        new Lines(statements, looking).transferTo(OutputStream.nullOutputStream());
+    }
+}

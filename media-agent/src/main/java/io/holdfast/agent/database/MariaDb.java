@@ -1,0 +1,132 @@
+package io.holdfast.agent.database;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.Program;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+
+/**
+ * A MariaDB or MySQL server, and its programs as they reach it. With no settings that is the local one, as the agent's user.
+ *
+ * @param isMySql whether MySQL's programs are used
+ * @param guest a user to log in as instead of the configured one; empty for none
+ * @param password of that user
+ */
+record MariaDb(Server server, boolean isMySql, String guest, String password) {
+    private Program program(String name) {
+        // A my.cnf might say 'force', and so go on after an error.
+        Program program =
+                server.program(name, "")
+                        .and(
+                                "--no-defaults",
+                                "--default-character-set=utf8mb4",
+                                "--max-allowed-packet=1G");
+        for (String key : List.of("host", "port", "socket")) {
+            program =
+                    program.and(
+                            server.get(key).map(value -> "--" + key + "=" + value).stream()
+                                    .toList());
+        }
+        if (server.get("ca").isPresent()) {
+            program =
+                    program.and(
+                            "--ssl-ca=" + server.get("ca").get(),
+                            isMySql ? "--ssl-mode=VERIFY_IDENTITY" : "--ssl-verify-server-cert");
+        }
+        if (!guest.isEmpty()) {
+            return program.and("--user=" + guest)
+                    .with("MYSQL_PWD", password)
+                    .as(Server.ifRoot("nobody"));
+        }
+        program = program.and(server.get("user").map(user -> "--user=" + user).stream().toList());
+        return server.get("password").isPresent()
+                ? program.with("MYSQL_PWD", server.get("password").get())
+                : program;
+    }
+
+    /** Writes statements that make a database again. Its name comes last, after {@code --}. */
+    Program dumper() {
+        return program(isMySql ? "mysqldump" : "mariadb-dump")
+                .and(
+                        "--skip-dump-date",
+                        "--no-tablespaces",
+                        isMySql ? "--loose-set-gtid-purged=OFF" : "--loose-dump-history");
+    }
+
+    /** Reads statements. In binary mode it obeys no {@code system}, {@code source} or {@code tee}, and it sends no file. */
+    Program client(String database) {
+        return program(isMySql ? "mysql" : "mariadb")
+                .and(
+                        "--batch",
+                        "--binary-mode",
+                        "--local-infile=0",
+                        "--skip-reconnect",
+                        "--skip-column-names",
+                        "--comments")
+                .and(isMySql ? List.of() : List.of("--loose-skip-print-query-on-error"))
+                .and(database.isEmpty() ? List.of() : List.of("--database=" + database));
+    }
+
+    /** Runs statements in a database, or in none for an empty name. Answers rows whose columns are parted by tabs. */
+    String sql(JobMonitor monitor, String database, String statements) throws IOException {
+        return client(database).text(monitor, statements + ";\n");
+    }
+
+    /** The rows of a query whose columns are all {@code HEX(...)}, and so may be any names. */
+    List<List<String>> rows(JobMonitor monitor, String database, String query) throws IOException {
+        List<List<String>> rows = new ArrayList<>();
+        for (String line : sql(monitor, database, query).lines().toList()) {
+            rows.add(
+                    Arrays.stream(line.split("\t", -1))
+                            .map(hex -> new String(HexFormat.of().parseHex(hex), UTF_8))
+                            .toList());
+        }
+        return rows;
+    }
+
+    /** The same of one column. */
+    List<String> names(JobMonitor monitor, String database, String query) throws IOException {
+        return rows(monitor, database, query).stream().map(List::getFirst).toList();
+    }
+
+    /** The guest's account, as statements name it. */
+    String account() {
+        return "'%s'@'%s'"
+                .formatted(
+                        guest,
+                        server.get("host").filter(host -> !host.equals("localhost")).isPresent()
+                                ? "%"
+                                : "localhost");
+    }
+
+    /** Makes a user who may use one database alone, and answers the server as that user reaches it. */
+    MariaDb asGuest(String name, String database, JobMonitor monitor) throws IOException {
+        MariaDb as = new MariaDb(server, isMySql, name, Restoring.password());
+        sql(
+                monitor,
+                "",
+                "CREATE USER %s IDENTIFIED BY '%s'; GRANT ALL ON %s.* TO %s"
+                        .formatted(
+                                as.account(),
+                                as.password(),
+                                quoted(database).replace("_", "\\_"),
+                                as.account()));
+        return as;
+    }
+
+    /** A name in a statement. */
+    static String quoted(String name) {
+        return '`' + name.replace("`", "``") + '`';
+    }
+
+    /** Without the password. */
+    @Override
+    public String toString() {
+        return server.file().toString();
+    }
+}

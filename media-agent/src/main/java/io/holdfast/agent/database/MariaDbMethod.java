@@ -1,0 +1,206 @@
+package io.holdfast.agent.database;
+
+import static io.holdfast.agent.database.MariaDb.quoted;
+
+import io.holdfast.agent.method.Parameters;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.Dump;
+import io.holdfast.agent.stream.Program;
+import io.holdfast.agent.stream.Stored;
+import io.holdfast.agent.stream.StreamMethod;
+import io.holdfast.agent.wire.Errors;
+import io.holdfast.standard.Identifier;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * The methods {@code mariadb://DATABASE} and {@code mysql://DATABASE}: one database as statements, and of MariaDB its
+ * {@link Binlogs}.
+ *
+ * @param home the agent's folder
+ */
+record MariaDbMethod(String name, String version, Path home) implements StreamMethod {
+    private static final String DUMP = "dump.sql";
+    private static final String DATABASE = "[\\p{L}\\p{N}_$][\\p{L}\\p{N}_$ .-]{0,63}";
+    private static final List<String> OF_THE_SERVER =
+            List.of("mysql", "sys", "information_schema", "performance_schema");
+    private static final int HEAD_BYTES = 1 << 14;
+
+    private static final String WITHOUT_TRANSACTIONS =
+            """
+            SELECT HEX(table_name) FROM information_schema.tables t JOIN information_schema.engines e ON t.engine = e.engine
+            WHERE table_schema = DATABASE() AND e.transactions <> 'YES' LIMIT 1\
+            """;
+
+    @Override
+    public Parameters sourceParameters() {
+        return new Parameters(List.of(), Server.CHOOSING);
+    }
+
+    @Override
+    public Parameters targetParameters() {
+        return StreamMethod.restoring(List.of(), Server.CHOOSING)
+                .and(List.of(), List.of(Logs.UNTIL));
+    }
+
+    @Override
+    public Dumping dump(Identifier input) {
+        String database = database(input);
+        return dump -> dump(server(input), database, dump);
+    }
+
+    @Override
+    public Loading load(Identifier output) {
+        String database = database(output);
+        if (OF_THE_SERVER.contains(database.toLowerCase(Locale.ROOT))) {
+            throw Errors.refused(
+                    "Refused output " + output + ": that database is the server's own",
+                    "Restore it under another name, and copy what you need");
+        }
+        Optional<Instant> until = Logs.until(output);
+        return stored -> load(server(output), database, until, stored);
+    }
+
+    private MariaDb server(Identifier identifier) throws IOException {
+        return new MariaDb(Server.of(home, name, identifier), name.equals("mysql"), "", "");
+    }
+
+    private String database(Identifier identifier) {
+        if (!identifier.location().matches(DATABASE)) {
+            throw Errors.refused(
+                    "Refused " + identifier + ": its location is no name of a database",
+                    "Write " + name + "://NAME, of at most 64 letters, digits, spaces and '_$.-'");
+        }
+        return identifier.location();
+    }
+
+    private static void dump(MariaDb server, String database, Dump dump) throws IOException {
+        JobMonitor monitor = dump.monitor();
+        dump.note("name", database);
+        dump.note("collation", server.sql(monitor, database, "SELECT @@collation_database"));
+        Program dumper =
+                server.dumper()
+                        .and(
+                                "--routines",
+                                "--events",
+                                "--triggers",
+                                "--hex-blob",
+                                "--skip-extended-insert",
+                                "--skip-add-locks",
+                                "--no-autocommit");
+        Optional<Binlogs> logs = Binlogs.of(server, monitor);
+        List<String> unsafe = server.names(monitor, database, WITHOUT_TRANSACTIONS);
+        if (!unsafe.isEmpty()) {
+            monitor.say(
+                    database,
+                    "writers wait for the dump: table "
+                            + unsafe.getFirst()
+                            + " has no transactions");
+        }
+        dumper = dumper.and(unsafe.isEmpty() ? "--single-transaction" : "--lock-tables");
+        if (logs.isEmpty()) {
+            dump.add(DUMP, dumper.and("--", database));
+            return;
+        }
+        String position;
+        try (InputStream in =
+                new BufferedInputStream(dump.open(dumper.and("--master-data=2", "--", database)))) {
+            in.mark(HEAD_BYTES);
+            position = logs.get().position(in.readNBytes(HEAD_BYTES));
+            in.reset();
+            dump.add(DUMP, in);
+        }
+        Logs.add(
+                dump,
+                position,
+                () -> server.sql(monitor, "", "SELECT UNIX_TIMESTAMP()"),
+                logs.get()::add);
+    }
+
+    private static String load(
+            MariaDb server, String database, Optional<Instant> until, Stored stored)
+            throws IOException {
+        JobMonitor monitor = stored.monitor();
+        String what = "Database " + database;
+        boolean exists =
+                server.names(
+                                monitor,
+                                "",
+                                "SELECT HEX(schema_name) FROM information_schema.schemata")
+                        .contains(database);
+        Restoring.requireFree(stored, exists, what);
+        if (stored.foreign() && (exists || until.isPresent())) {
+            throw new JobFailed(
+                    "This backup is another client's: it can be restored only under a new name, and without --until,"
+                            + " because logs can write to any database. Nothing was restored");
+        }
+        Stored base = Logs.base(stored, until);
+        String collation = Restoring.word(base, "collation");
+        String original =
+                base.note("name")
+                        .filter(name -> name.matches(DATABASE))
+                        .orElseThrow(() -> new JobFailed("This backup is no dump of this method"));
+        String told =
+                Restoring.told(stored, exists, what)
+                        + until.map(moment -> " as it was before " + moment).orElse("");
+        if (stored.dryRun()) {
+            return told;
+        }
+        try (Restoring restoring = new Restoring(stored)) {
+            // What a thief has written is never dumped again and run with more rights, as a move
+            // would.
+            String fresh = stored.foreign() ? database : restoring.name("new");
+            create(server, fresh, collation, restoring);
+            InputStream script = MariaDbScript.of(base.open(DUMP), original, !stored.foreign());
+            if (stored.foreign()) {
+                MariaDb guest = guest(server, fresh, restoring);
+                guest.client(fresh).run(monitor, script);
+                server.sql(monitor, "", "ALTER USER " + guest.account() + " ACCOUNT LOCK");
+                restoring.done();
+                return told
+                        + ". It is another client's, so its views and routines run as "
+                        + guest.account()
+                        + ", who has no other right";
+            }
+            server.client(fresh).run(monitor, script);
+            if (until.isPresent()) {
+                MariaDb guest = guest(server, fresh, restoring);
+                Binlogs.play(server, guest, base, original, fresh, until.get());
+                server.sql(monitor, "", "DROP USER " + guest.account());
+            }
+            if (!exists) {
+                create(server, database, collation, restoring);
+            }
+            new MariaDbSwap(server, restoring).replace(database, fresh, monitor);
+            return told;
+        }
+    }
+
+    private static void create(
+            MariaDb server, String database, String collation, Restoring restoring)
+            throws IOException {
+        server.sql(
+                restoring.lasting(),
+                "",
+                "CREATE DATABASE " + quoted(database) + " COLLATE '" + collation + "'");
+        restoring.unlessDone(
+                "Database " + database,
+                lasting -> server.sql(lasting, "", "DROP DATABASE " + quoted(database)));
+    }
+
+    private static MariaDb guest(MariaDb server, String database, Restoring restoring)
+            throws IOException {
+        MariaDb guest = server.asGuest(restoring.name("guest"), database, restoring.lasting());
+        restoring.unlessDone(
+                "User " + guest.account(),
+                lasting -> server.sql(lasting, "", "DROP USER IF EXISTS " + guest.account()));
+        return guest;
+    }
+}

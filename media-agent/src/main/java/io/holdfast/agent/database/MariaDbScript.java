@@ -1,0 +1,95 @@
+package io.holdfast.agent.database;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.InputStream;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A dump of MariaDB, as it is loaded into a database of any name. It takes the old name out of the three places where the dump
+ * has it, and joins rows: a dump has one statement for each row, so that a new row moves no other, and loads slowly that way.
+ *
+ * <p>This protects nobody. What a thief's dump can do is limited by the user who loads it.
+ */
+public final class MariaDbScript implements Lines.Filter {
+    private static final int MOST_JOINED = 1 << 18;
+    private static final String NAME = "`(?:[^`]|``){1,200}+`";
+    private static final Pattern ROW =
+            Pattern.compile("INSERT INTO " + NAME + " (?:\\([^()']*+\\) )?VALUES ");
+    private static final Pattern ALTER = Pattern.compile("^ALTER DATABASE " + NAME + " ");
+    private static final Pattern DEFINER =
+            Pattern.compile("DEFINER=" + NAME + "(?:@" + NAME + ")?");
+    private static final Pattern TRIGGER_BODY = Pattern.compile("(?i)\\bEACH\\s+ROW\\b");
+
+    private final Pattern qualifier;
+    private final Pattern sequence;
+    private final boolean keepsDefiners;
+    private final StringBuilder rows = new StringBuilder();
+    private String insert = "";
+    private boolean inCode;
+    private boolean inTriggerHead;
+
+    private MariaDbScript(String database, boolean keepsDefiners) {
+        this.qualifier = qualifier(database);
+        this.sequence = Pattern.compile("\\b(nextval|lastval|setval)\\(" + qualifier.pattern());
+        this.keepsDefiners = keepsDefiners;
+    }
+
+    /**
+     * Filters a dump.
+     *
+     * @param database of which it was made
+     * @param keepsDefiners else views and routines get the rights of who loads them
+     */
+    public static InputStream of(InputStream dump, String database, boolean keepsDefiners) {
+        return new Lines(dump, new MariaDbScript(database, keepsDefiners));
+    }
+
+    /** Finds a database's name before that of a table, in a line of {@link Lines}. */
+    static Pattern qualifier(String database) {
+        String name = Pattern.quote(new String(database.getBytes(UTF_8), ISO_8859_1));
+        return Pattern.compile("(?<![\\w$.`'\"@-])(?:`" + name + "`|" + name + ")\\.");
+    }
+
+    @Override
+    public String of(String part, boolean begins) {
+        Matcher row = ROW.matcher(part);
+        if (!begins || inCode || !part.endsWith(");\n") || !row.lookingAt()) {
+            return joined() + (begins ? rewritten(part) : part);
+        }
+        String before = row.group().equals(insert) && rows.length() < MOST_JOINED ? "" : joined();
+        insert = row.group();
+        rows.append(rows.isEmpty() ? insert : ",").append(part, row.end(), part.length() - 2);
+        return before;
+    }
+
+    private String joined() {
+        String statement = rows.isEmpty() ? "" : rows + ";\n";
+        rows.setLength(0);
+        return statement;
+    }
+
+    private String rewritten(String line) {
+        if (line.startsWith("DELIMITER ")) {
+            inCode = !line.strip().equals("DELIMITER ;");
+            inTriggerHead = false;
+        }
+        inTriggerHead |= inCode && line.startsWith("/*!50003 CREATE*/");
+        String result = ALTER.matcher(line).replaceFirst("ALTER DATABASE ");
+        if (!keepsDefiners && (line.startsWith("/*!5") || line.startsWith("CREATE DEFINER="))) {
+            result = DEFINER.matcher(result).replaceFirst("DEFINER=CURRENT_USER");
+        }
+        if (inTriggerHead) {
+            Matcher body = TRIGGER_BODY.matcher(result);
+            inTriggerHead = !body.find();
+            int end = inTriggerHead ? result.length() : body.start();
+            return qualifier.matcher(result.substring(0, end)).replaceAll("")
+                    + result.substring(end);
+        }
+        return !inCode && (line.startsWith("  `") || line.startsWith("/*!50001 VIEW"))
+                ? sequence.matcher(result).replaceAll("$1(")
+                : result;
+    }
+}

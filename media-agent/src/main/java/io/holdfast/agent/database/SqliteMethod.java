@@ -1,0 +1,225 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.method.Parameters;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.Dump;
+import io.holdfast.agent.stream.Program;
+import io.holdfast.agent.stream.Running;
+import io.holdfast.agent.stream.Stored;
+import io.holdfast.agent.stream.StreamMethod;
+import io.holdfast.agent.wire.Errors;
+import io.holdfast.standard.Identifier;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * The method {@code sqlite:///PATH}: the database's own pages, copied while {@code sqlite3} holds a read transaction. No
+ * statement of a backup is ever run.
+ *
+ * <p>With a rollback journal, the transaction keeps the file as it is. With a write-ahead log, a checkpoint may copy frames into
+ * the file, but none newer than the transaction; so the log is copied first, and has them all. The log can start anew only
+ * when the transaction needs none of it, and then the file cannot change: a log whose header has changed is left out.
+ *
+ * @param home the agent's folder
+ */
+record SqliteMethod(String version, Path home) implements StreamMethod {
+    private static final String DATABASE = "database";
+    private static final String WAL = "-wal";
+    private static final int WAL_HEADER = 32;
+    private static final String PATIENCE = ".timeout 60000\n";
+
+    @Override
+    public String name() {
+        return "sqlite";
+    }
+
+    @Override
+    public Parameters sourceParameters() {
+        return new Parameters(List.of(), List.of());
+    }
+
+    @Override
+    public Parameters targetParameters() {
+        return StreamMethod.restoring(List.of(), List.of());
+    }
+
+    @Override
+    public Dumping dump(Identifier input) {
+        Path file = file(input);
+        return dump -> {
+            if (!Files.isRegularFile(file)) {
+                throw new JobFailed("There is no database file " + file);
+            }
+            dump(place(file), dump);
+        };
+    }
+
+    @Override
+    public Loading load(Identifier output) {
+        Path file = file(output);
+        return stored -> {
+            if (!Files.isDirectory(file.resolveSibling(""))) {
+                throw new JobFailed(
+                        "There is no folder "
+                                + file.getParent()
+                                + "; nothing was restored. Make it first");
+            }
+            return load(place(file), stored);
+        };
+    }
+
+    private static Path file(Identifier identifier) {
+        if (!identifier.location().matches("(/[^/\\p{Cntrl}]+)+")) {
+            throw Errors.refused(
+                    "Refused " + identifier + ": its location is no absolute path of a file",
+                    "Write it with three slashes: sqlite:///var/lib/app/app.db");
+        }
+        return Path.of(identifier.location());
+    }
+
+    /** A database file, and the user as whom everything touches it. */
+    private record Place(Server server, Path file, String user) {
+        Program tool(String name, String... arguments) {
+            return server.program(name, user).and(arguments);
+        }
+
+        Program sqlite() {
+            return tool("sqlite3", "-batch", "-bail", "-init", "/dev/null");
+        }
+    }
+
+    /** Who owns a part of the way can lead it anywhere, so the first such user's rights are used, and not root's. */
+    private Place place(Path named) throws IOException {
+        Path real =
+                Files.exists(named)
+                        ? named.toRealPath()
+                        : named.resolveSibling("").toRealPath().resolve(named.getFileName());
+        String user = firstOwner(named);
+        return new Place(
+                Server.named(home, name(), Server.MAIN),
+                real,
+                user.isEmpty() ? firstOwner(real) : user);
+    }
+
+    private static String firstOwner(Path path) throws IOException {
+        Path at = path.getRoot();
+        for (Path name : path) {
+            at = at.resolve(name);
+            if (Files.exists(at, LinkOption.NOFOLLOW_LINKS)
+                    && Files.getAttribute(at, "unix:uid", LinkOption.NOFOLLOW_LINKS)
+                            instanceof Integer uid
+                    && uid != 0) {
+                return Integer.toUnsignedString(uid);
+            }
+        }
+        return "";
+    }
+
+    private static void dump(Place place, Dump dump) throws IOException {
+        JobMonitor monitor = dump.monitor();
+        String file = place.file().toString();
+        try (Running reader = place.sqlite().and("-safe", file).start(monitor)) {
+            reader.tell(PATIENCE + "BEGIN; SELECT count(*) FROM sqlite_master;\n");
+            var _ = reader.line();
+            reader.tell("PRAGMA journal_mode;\n");
+            if (reader.line().equals("wal")) {
+                Program header = place.tool("head", "-c", "" + WAL_HEADER, file + WAL);
+                byte[] before = header.bytes(monitor, "");
+                dump.add(DATABASE + WAL, place.tool("cat", file + WAL));
+                if (before.length < WAL_HEADER
+                        || !Arrays.equals(before, header.bytes(monitor, ""))) {
+                    dump.remove(DATABASE + WAL);
+                }
+            } else {
+                monitor.say(
+                        file,
+                        "writers wait for the backup; with PRAGMA journal_mode = WAL they would not");
+            }
+            dump.note(
+                    "mode",
+                    Integer.toOctalString(
+                            (int) Files.getAttribute(place.file(), "unix:mode") & 0666));
+            dump.add(DATABASE, place.tool("cat", file));
+            reader.tell("COMMIT;\n");
+            reader.finish();
+        }
+    }
+
+    private static String load(Place place, Stored stored) throws IOException {
+        JobMonitor monitor = stored.monitor();
+        String file = place.file().toString();
+        String what = "Database " + file;
+        boolean exists = Files.exists(place.file());
+        Restoring.requireFree(stored, exists, what);
+        for (String log : List.of(WAL, "-journal")) {
+            if (!exists && Files.exists(Path.of(file + log))) {
+                throw new JobFailed(
+                        file
+                                + log
+                                + " is left of another database, and would be played into this one. Move it away");
+            }
+        }
+        var _ = stored.size(DATABASE);
+        if (stored.dryRun()) {
+            return Restoring.told(stored, exists, what);
+        }
+        try (Restoring restoring = new Restoring(stored)) {
+            Path folder = Objects.requireNonNull(place.file().getParent());
+            String fresh = folder.resolve(restoring.name("new")).toString();
+            restoring.atEnd(
+                    fresh,
+                    lasting ->
+                            place.tool("rm", "-f", fresh, fresh + WAL, fresh + "-shm")
+                                    .text(lasting, ""));
+            for (String suffix : List.of("", WAL)) {
+                if (stored.names().contains(DATABASE + suffix)) {
+                    place.tool("install", "-m", "600", "/dev/null", fresh + suffix)
+                            .text(monitor, "");
+                    stored.feed(
+                            DATABASE + suffix,
+                            place.tool("dd", "of=" + fresh + suffix, "bs=1M", "status=none"));
+                }
+            }
+            Program opened = place.sqlite().and("-safe", fresh);
+            opened.text(monitor, "PRAGMA trusted_schema = OFF; PRAGMA wal_checkpoint(TRUNCATE);\n");
+            check(opened, monitor);
+            if (exists) {
+                // SQLite's own copy is one transaction, and programs that have the file open go on.
+                place.sqlite()
+                        .and(file)
+                        .in(folder)
+                        .text(monitor, PATIENCE + ".restore " + restoring.name("new") + "\n");
+            } else {
+                String mode =
+                        stored.note("mode")
+                                .filter(bits -> !stored.foreign() && bits.matches("[0246]{3}"))
+                                .orElse("600");
+                place.tool("chmod", mode, fresh).text(monitor, "");
+                place.tool("sync", fresh).text(monitor, "");
+                place.tool("ln", "-T", fresh, file).text(monitor, "");
+                place.tool("sync", folder.toString()).text(restoring.lasting(), "");
+            }
+            return Restoring.told(stored, exists, what);
+        }
+    }
+
+    /** A warning only: the backup of a damaged database may be all that is left, and the check lacks the application's functions. */
+    private static void check(Program opened, JobMonitor monitor) throws IOException {
+        String said;
+        try {
+            said = opened.text(monitor, "PRAGMA trusted_schema = OFF; PRAGMA quick_check(1);\n");
+        } catch (JobFailed e) {
+            said = String.valueOf(e.getMessage());
+        }
+        if (!said.equals("ok")) {
+            monitor.warn(
+                    "The database is as it was backed up, but does not pass quick_check: " + said);
+        }
+    }
+}

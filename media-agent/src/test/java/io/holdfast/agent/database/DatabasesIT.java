@@ -1,0 +1,642 @@
+package io.holdfast.agent.database;
+
+import static io.holdfast.agent.database.Client.complete;
+import static io.holdfast.agent.database.Client.failed;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.holdfast.agent.AgentFixture;
+import io.holdfast.agent.database.Client.Backup;
+import io.holdfast.agent.proto.v1.CancelRequest;
+import io.holdfast.agent.proto.v1.JobOrder;
+import io.holdfast.agent.proto.v1.LogLine;
+import io.holdfast.agent.proto.v1.Outcome;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The methods for databases against Debian's own PostgreSQL, MariaDB and SQLite. Needs root. */
+@Timeout(600)
+@SuppressWarnings("try")
+class DatabasesIT {
+    private static final String PG =
+            "PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -1):$PATH; runuser -u postgres -- ";
+    private static Client client;
+    private static int port;
+
+    @BeforeAll
+    static void start() throws Exception {
+        client = new Client();
+        try (ServerSocket free = new ServerSocket(0)) {
+            port = free.getLocalPort();
+        }
+        client.sh(
+                """
+                install -d -o postgres pg wal; install -d -o mysql maria
+                $PGinitdb -N -D pg --auth-local=peer --auth-host=scram-sha-256 --wal-segsize=1 -E UTF8 --locale=C.UTF-8
+                cat >> pg/postgresql.conf <<END
+                port = $PORT
+                unix_socket_directories = '$PWD'
+                fsync = off
+                archive_mode = on
+                archive_command = 'cp %p $PWD/wal/%f'
+                END
+                $PGpg_ctl start -s -D pg -l pg/log
+                printf 'socket = %s\\nport = $PORT\\nlogs = %s/wal\\n' $PWD $PWD > agent/databases/postgres.conf
+
+                small='--no-defaults --user=mysql --innodb-log-file-size=16M --innodb-flush-log-at-trx-commit=0'
+                mariadb-install-db $small --datadir=$PWD/maria --skip-test-db >/dev/null
+                mariadbd $small --datadir=$PWD/maria --socket=$PWD/maria.sock --skip-networking --log-bin=bin \\
+                    --binlog-format=ROW --gtid-strict-mode --log-bin-trust-function-creators >maria.log 2>&1 &
+                until mariadb-admin --no-defaults -S maria.sock ping >/dev/null 2>&1; do kill -0 $!; sleep 0.2; done
+                echo "socket = $PWD/maria.sock" | tee agent/databases/mysql.conf > agent/databases/mariadb.conf
+                """
+                        .replace("$PG", PG)
+                        .replace("$PORT", "" + port));
+    }
+
+    @AfterAll
+    static void stop() throws Exception {
+        try (Client _ = client) {
+            client.sh(
+                    PG
+                            + "pg_ctl stop -s -m immediate -D pg || true; mariadb-admin --no-defaults -S maria.sock shutdown");
+        }
+    }
+
+    private static String psql(String database) {
+        return "/usr/sbin/runuser -u postgres -- psql -XqAt -v ON_ERROR_STOP=1 -h $PWD -p "
+                + port
+                + " "
+                + database;
+    }
+
+    private static String pg(String database, String sql) throws IOException {
+        return client.sh(psql(database) + " <<'END'\n" + sql + "\nEND");
+    }
+
+    private static String maria(String database, String sql) throws IOException {
+        return client.sh(
+                "mariadb --no-defaults -S maria.sock -BN "
+                        + database
+                        + " <<'END'\n"
+                        + sql
+                        + "\nEND");
+    }
+
+    /** A whole second between what was committed before the call, and what is after it. */
+    private static Instant moment() throws InterruptedException {
+        Instant moment = Instant.now().plusSeconds(1).truncatedTo(ChronoUnit.SECONDS);
+        while (!Instant.now().isAfter(moment.plusMillis(50))) {
+            Thread.sleep(50);
+        }
+        return moment;
+    }
+
+    private static void assertNothingIsLeft() throws IOException {
+        assertThat(
+                        pg(
+                                "postgres",
+                                "SELECT datname FROM pg_database UNION SELECT slot_name FROM pg_replication_slots"))
+                .doesNotContain("holdfast");
+        assertThat(maria("", "SHOW DATABASES")).doesNotContain("holdfast");
+    }
+
+    @Test
+    void postgresComesBackWithAllThatItHadUnderAnotherName() throws Exception {
+        pg(
+                "postgres",
+                """
+                CREATE ROLE "Ann O'Hara"; CREATE ROLE reader;
+                CREATE DATABASE "host=x orders" OWNER "Ann O'Hara" TEMPLATE template0 ENCODING LATIN1 LOCALE 'C';
+                ALTER DATABASE "host=x orders" SET search_path = "$user", shop, public;
+                ALTER ROLE reader IN DATABASE "host=x orders" SET work_mem = '7MB';
+                REVOKE ALL ON DATABASE "host=x orders" FROM PUBLIC; GRANT CONNECT ON DATABASE "host=x orders" TO reader;
+                """);
+        String orders = "\"dbname='host=x orders'\"";
+        pg(
+                orders,
+                """
+                CREATE TABLE a AS SELECT i, 100 AS money, repeat(md5(i::text), 8) AS fill FROM generate_series(1, 60000) i;
+                CREATE TABLE z AS SELECT 0 AS money; ALTER TABLE a ADD PRIMARY KEY (i); GRANT SELECT ON a TO reader;
+                """);
+        Backup backup;
+        try (var _ =
+                client.meanwhile(
+                        psql(orders)
+                                + " -c 'UPDATE a SET money = money - 1 WHERE i = 7; UPDATE z SET money = money + 1'")) {
+            backup = client.backup("postgres://host=x orders").complete();
+        }
+        Backup again = client.after(backup, "postgres://host=x orders").complete();
+        assertThat(
+                        client.restore(backup, "postgres://copy", order -> order.setDryRun(true))
+                                .outcome
+                                .getMessage())
+                .isEqualTo("Database copy would be restored");
+        complete(client.restore(backup, "postgres://copy"));
+
+        assertThat(pg("copy", "SELECT (SELECT sum(money) FROM a) + money, money > 0 FROM z"))
+                .isEqualTo("6000000|t");
+        String properties =
+                """
+                SELECT datdba, encoding, datcollate, (SELECT array_agg(a::text ORDER BY a::text) FROM unnest(datacl) a),
+                  (SELECT array_agg(setconfig::text ORDER BY setrole) FROM pg_db_role_setting WHERE setdatabase = d.oid),
+                  (SELECT relacl FROM pg_class WHERE relname = 'a') FROM pg_database d WHERE datname = current_database()
+                """;
+        assertThat(pg("copy", properties))
+                .isEqualTo(pg(orders, properties))
+                .contains("7MB", "shop");
+        assertThat(again.outcome().getSourceBytes()).isGreaterThan(16_000_000);
+        assertThat(again.outcome().getTotals().getBytesNew())
+                .isLessThan(again.outcome().getSourceBytes() * 3 / 4);
+
+        // A new machine has no roles.
+        pg("postgres", "DROP DATABASE copy; DROP DATABASE \"host=x orders\"; DROP ROLE reader");
+        AgentFixture.Run bare = client.restore(backup, "postgres://copy");
+        assertThat(bare.logOf(LogLine.Level.WARNING))
+                .singleElement()
+                .asString()
+                .contains("Role reader");
+        assertThat(pg("copy", "SELECT count(*) FROM a")).isEqualTo("60000");
+        pg("postgres", "DROP DATABASE copy");
+        assertNothingIsLeft();
+    }
+
+    @Test
+    void postgresIsReplacedOnlyOnRequestAndOnlyByWhatIsWhole() throws Exception {
+        pg("postgres", "CREATE DATABASE live");
+        pg("live", "CREATE TABLE t AS SELECT 'old' AS v");
+        Backup good = client.backup("postgres://live").complete();
+        pg("live", "ALTER TABLE t ADD CHECK (current_database() = 'live')");
+        Backup bad = client.backup("postgres://live").complete();
+        pg("live", "UPDATE t SET v = 'new'");
+
+        assertThat(failed(client.restore(good, "postgres://live")))
+                .contains("exists", "--overwrite");
+        assertThat(failed(client.restore(bad, "postgres://live", Client::overwrite)))
+                .contains("check constraint");
+        assertThat(pg("live", "TABLE t")).isEqualTo("new");
+        assertNothingIsLeft();
+
+        client.sh(psql("live") + " -c 'SELECT pg_sleep(600)' >/dev/null 2>&1 &");
+        while (pg("postgres", "SELECT 1 FROM pg_stat_activity WHERE datname = 'live'").isEmpty()) {
+            Thread.sleep(50);
+        }
+        complete(client.restore(good, "postgres://live", Client::overwrite));
+        assertThat(pg("live", "TABLE t")).isEqualTo("old");
+        assertNothingIsLeft();
+        assertThat(failed(client.backup("postgres://none").run())).contains("no database none");
+        assertThatThrownBy(() -> client.restore(good, "postgres://x?until:2026-01-01T00:00:00Z"))
+                .hasMessageContaining("logs of a whole server");
+    }
+
+    @Test
+    void aThiefsPostgresDumpRunsNoCommand() throws Exception {
+        pg("postgres", "CREATE DATABASE thief");
+        pg(
+                "thief",
+                """
+                CREATE FUNCTION public.f() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
+                  BEGIN RESET ROLE; RESET SESSION AUTHORIZATION; COPY (SELECT 1) TO PROGRAM 'cat > %s/pg-owned';
+                  EXCEPTION WHEN OTHERS THEN NULL; END; RETURN true; END $$;
+                CREATE TABLE t (v text CHECK (public.f())); INSERT INTO t VALUES (E'\\n\\\\! touch %<s/pg-owned\\n');
+                """
+                        .formatted(client.dir));
+        Backup backup = client.backup("postgres://thief").complete();
+        client.sh("rm pg-owned");
+        assertThat(
+                        complete(client.restore(backup, "postgres://guest", client::foreign))
+                                .getMessage())
+                .contains("holdfast_guest_");
+        assertThat(client.dir.resolve("pg-owned")).doesNotExist();
+        assertThat(
+                        pg(
+                                "guest",
+                                "SELECT count(*), bool_or(rolcanlogin OR rolsuper) FROM t, pg_roles WHERE rolname ~ '^holdfast'"))
+                .isEqualTo("1|f");
+        complete(client.restore(backup, "postgres://trusted"));
+        assertThat(client.dir.resolve("pg-owned")).as("what a superuser's restore does").exists();
+        pg("postgres", "DROP DATABASE thief; DROP DATABASE guest; DROP DATABASE trusted");
+    }
+
+    @Test
+    void aPasswordIsInAFileOfTheClientAlone() throws Exception {
+        pg("postgres", "CREATE ROLE far LOGIN PASSWORD 'sesame'; CREATE DATABASE far OWNER far");
+        String source = "postgres://far?IP:127.0.0.1";
+        assertThat(failed(client.backup(source).run())).contains("postgres@127.0.0.1.conf");
+        client.sh(
+                "printf 'port = %d\\nuser = far\\npassword = sesame\\nprograms = %s/spy\\n' > agent/databases/postgres@127.0.0.1.conf"
+                        .formatted(port, client.dir));
+        client.program("spy/pg_dump", "echo \"$@\" >&2; exec /usr/bin/pg_dump \"$@\"");
+        assertThat(failed(client.backup(source).run())).contains("chmod 600");
+        client.sh("chmod 600 agent/databases/postgres@127.0.0.1.conf");
+        assertThat(client.backup(source).complete().run().log.toString())
+                .contains("--format=custom")
+                .doesNotContain("sesame");
+        pg("postgres", "DROP DATABASE far");
+    }
+
+    @Test
+    void aPostgresServerComesBackAsItWasAtAMoment() throws Exception {
+        pg("postgres", "CREATE TABLE diary AS SELECT 'first' AS v");
+        Backup first = client.backup("pgbase://main").complete();
+        pg("postgres", "INSERT INTO diary VALUES ('second')");
+        Instant moment = moment();
+        pg("postgres", "DROP TABLE diary");
+        Backup second = client.after(first, "pgbase://main").complete();
+        assertNothingIsLeft();
+
+        String target = "pgbase://" + client.dir + "/then";
+        assertThat(failed(client.restore(first, target + "?until:" + moment))).contains("no logs");
+        assertThat(failed(client.restore(second, target + "?until:" + moment.plusSeconds(3600))))
+                .contains("a later backup");
+        assertThat(failed(client.restore(second, target, client::foreign)))
+                .contains("another client's");
+        assertThat(
+                        failed(
+                                client.restore(
+                                        second,
+                                        "pgbase://" + client.dir + "/pg",
+                                        Client::overwrite)))
+                .contains("not empty");
+        complete(client.restore(second, target + "?until:" + moment));
+        assertThat(diaryOf("then")).isEqualTo("first\nsecond");
+        complete(client.restore(first, "pgbase://" + client.dir + "/first"));
+        assertThat(diaryOf("first")).isEqualTo("first");
+
+        client.sh("rm wal/*");
+        assertThat(client.after(second, "pgbase://main").run().logOf(LogLine.Level.WARNING))
+                .singleElement()
+                .asString()
+                .contains("The dump is whole", "lacks the segment");
+    }
+
+    private static String diaryOf(String folder) throws IOException {
+        return client.sh(
+                """
+                $PGpg_ctl start -s -D $DIR -l $DIR/log -o "-k $PWD/$DIR -h '' -c archive_mode=off"
+                runuser -u postgres -- psql -XAt -h $PWD/$DIR -p $PORT -c 'TABLE diary' || true
+                runuser -u postgres -- pg_ctl stop -s -m immediate -D $DIR
+                """
+                        .replace("$PG", PG)
+                        .replace("$DIR", folder)
+                        .replace("$PORT", "" + port));
+    }
+
+    private static final String SHOP =
+            """
+            CREATE DATABASE $DB CHARACTER SET latin1; USE $DB;
+            CREATE SEQUENCE s; CREATE TABLE t (id INT PRIMARY KEY DEFAULT NEXTVAL(s), v TEXT CHARACTER SET utf8mb4, b BLOB);
+            CREATE TABLE seen (id INT, FOREIGN KEY (id) REFERENCES t (id));
+            CREATE TABLE kept (x INT) WITH SYSTEM VERSIONING; INSERT INTO kept VALUES (1); UPDATE kept SET x = 2;
+            CREATE TRIGGER $DB.sees AFTER INSERT
+              ON $DB.t FOR EACH ROW INSERT INTO seen VALUES (new.id);
+            CREATE FUNCTION twice(x INT) RETURNS INT DETERMINISTIC RETURN 2 * x;
+            CREATE VIEW w AS SELECT twice(count(*)) AS n FROM $DB.t;
+            CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DO 1;
+            ALTER DATABASE $DB CHARACTER SET utf8mb4;
+            INSERT INTO t (v, b) VALUES (_utf8mb4 x'f09f988027293b0a', x'00ff'), (NULL, NULL);
+            """;
+
+    private static String whole(String database) throws IOException {
+        return maria(
+                database,
+                """
+                SELECT id, HEX(v), HEX(b) FROM t; SELECT * FROM seen; SELECT * FROM w; SELECT x FROM kept FOR SYSTEM_TIME ALL ORDER BY x;
+                SELECT @@collation_database, (SELECT count(*) FROM information_schema.events WHERE event_schema = DATABASE()),
+                  (SELECT count(*) FROM information_schema.triggers WHERE trigger_schema = DATABASE());
+                """);
+    }
+
+    @Test
+    void mariaDbComesBackWithAllThatItHadUnderAnotherName() throws Exception {
+        maria("", SHOP.replace("$DB", "shop"));
+        maria(
+                "shop",
+                "CREATE TABLE a (i INT PRIMARY KEY, money INT, fill TEXT) SELECT seq AS i, 100 AS money, REPEAT(MD5(seq), 8) AS fill FROM seq_1_to_50000; CREATE TABLE z SELECT 0 + 0 AS money");
+        Backup backup;
+        try (var _ =
+                client.meanwhile(
+                        "mariadb --no-defaults -S maria.sock shop -e 'BEGIN; UPDATE a SET money = money - 1 WHERE i = 7; UPDATE z SET money = money + 1; COMMIT'")) {
+            backup = client.backup("mariadb://shop").complete();
+        }
+        String was = whole("shop");
+        maria("shop", "INSERT INTO a VALUES (0, 0, 'moves no other row')");
+        Outcome again = client.after(backup, "mariadb://shop").complete().outcome();
+        assertThat(again.getTotals().getBytesNew()).isLessThan(again.getSourceBytes() * 3 / 4);
+        maria("", "DROP DATABASE shop");
+
+        complete(client.restore(backup, "mariadb://shop copy"));
+        assertThat(whole("'shop copy'")).isEqualTo(was);
+        assertThat(
+                        maria(
+                                "'shop copy'",
+                                "SELECT (SELECT sum(money) FROM a) + money, money > 0 FROM z"))
+                .isEqualTo("5000000\t1");
+        assertThat(
+                        maria(
+                                "'shop copy'",
+                                "INSERT INTO t () VALUES (); SELECT count(*), max(id) > 2 FROM seen"))
+                .isEqualTo("3\t1");
+        assertNothingIsLeft();
+    }
+
+    @Test
+    void mariaDbIsReplacedOnlyOnRequestAndOnlyByWhatIsWhole() throws Exception {
+        maria("", SHOP.replace("$DB", "live"));
+        String was = whole("live");
+        Backup good = client.backup("mariadb://live").complete();
+        maria(
+                "live",
+                "INSERT INTO t (v) VALUES ('new'); CREATE TABLE later (x INT) ENGINE = MyISAM");
+        String is = whole("live");
+        Backup locking = client.backup("mysql://live").complete();
+        complete(client.restore(locking, "mysql://live2"));
+        assertThat(maria("live2", "SELECT * FROM w")).isEqualTo("6");
+        assertThat(locking.run().log.toString()).contains("writers wait");
+
+        assertThat(failed(client.restore(good, "mariadb://live"))).contains("exists");
+        assertThat(
+                        failed(
+                                client.restore(
+                                        forged("CREATE TABLE t (x INT); nonsense;"),
+                                        "mariadb://live",
+                                        Client::overwrite)))
+                .contains("nonsense");
+        assertThat(whole("live")).isEqualTo(is);
+
+        // The tables have changed places when the code is found not to load.
+        client.program(
+                "flaky/mariadb-dump",
+                "/usr/bin/mariadb-dump \"$@\"; case \"$*\" in *holdfast_new*) echo 'nonsense;'; esac");
+        client.sh(
+                "(cat agent/databases/mariadb.conf; echo programs = $PWD/flaky) > agent/databases/mariadb@flaky.conf");
+        assertThat(failed(client.restore(good, "mariadb://live?server:flaky", Client::overwrite)))
+                .contains("nonsense");
+        assertThat(whole("live")).isEqualTo(is);
+        assertThat(maria("live", "SHOW TABLES")).contains("later");
+        assertNothingIsLeft();
+
+        complete(client.restore(good, "mariadb://live", Client::overwrite));
+        assertThat(whole("live")).isEqualTo(was);
+        assertThat(maria("live", "SHOW TABLES")).doesNotContain("later");
+        assertNothingIsLeft();
+        assertThatThrownBy(() -> client.restore(good, "mariadb://mysql", Client::overwrite))
+                .hasMessageContaining("server's own");
+    }
+
+    /** The backup of a client whose dump program writes this. */
+    private static Backup forged(String dump) throws IOException {
+        client.program("forge/mariadb-dump", "cat <<'DUMP'\n" + dump + "\nDUMP");
+        client.sh(
+                "(cat agent/databases/mariadb.conf; echo programs = $PWD/forge; echo logs = no) > agent/databases/mariadb@forge.conf");
+        return client.backup("mariadb://sys?server:forge").complete();
+    }
+
+    @Test
+    void aThiefsMariaDbDumpReachesNothingButItsDatabase() throws Exception {
+        String owned = client.dir + "/maria-owned";
+        maria("", "CREATE DATABASE victim; CREATE TABLE victim.t (x INT)");
+        for (String attack :
+                new String[] {
+                    "system touch " + owned,
+                    "\\! touch " + owned,
+                    "tee " + owned + "\nSELECT 1;",
+                    "SELECT 1 INTO OUTFILE '" + owned + "';",
+                    "CREATE TABLE t (x TEXT); LOAD DATA LOCAL INFILE '/etc/passwd' INTO TABLE t;",
+                    "DROP TABLE victim.t;",
+                    " CREATE DEFINER=root@localhost PROCEDURE p() DROP TABLE victim.t; CALL p();"
+                }) {
+            assertThat(failed(client.restore(forged(attack), "mariadb://guest", client::foreign)))
+                    .as(attack)
+                    .contains("ERROR");
+        }
+        assertThat(client.dir.resolve("maria-owned")).doesNotExist();
+        assertThat(
+                        maria(
+                                "victim",
+                                "SHOW TABLES; SHOW DATABASES LIKE 'guest'; SELECT user FROM mysql.user WHERE user LIKE 'holdfast%'"))
+                .isEqualTo("t");
+
+        maria("", SHOP.replace("$DB", "honest"));
+        Backup honest = client.backup("mariadb://honest").complete();
+        complete(client.restore(honest, "mariadb://guest", client::foreign));
+        assertThat(whole("guest")).isEqualTo(whole("honest"));
+        assertThat(
+                        failed(
+                                client.restore(
+                                        honest,
+                                        "mariadb://victim",
+                                        order -> {
+                                            client.foreign(order);
+                                            Client.overwrite(order);
+                                        })))
+                .contains("only under a new name");
+    }
+
+    @Test
+    void mariaDbComesBackAsItWasAtAMoment() throws Exception {
+        maria(
+                "",
+                "CREATE DATABASE diary; CREATE DATABASE other; CREATE TABLE other.t (v TEXT); USE diary; CREATE TABLE t (v TEXT); INSERT INTO t VALUES ('first')");
+        Backup first = client.backup("mariadb://diary").complete();
+        maria(
+                "",
+                "INSERT INTO diary.t VALUES ('second'); INSERT INTO other.t VALUES ('once'); FLUSH LOGS; USE diary; ALTER TABLE t ADD n INT DEFAULT 5; INSERT INTO t (v) VALUES ('third')");
+        Instant whole = moment();
+        maria("", "TRUNCATE diary.t");
+        Instant skipped = moment();
+        maria(
+                "",
+                "DROP DATABASE diary; CREATE DATABASE diary; USE diary; CREATE TABLE diary.anew (x INT)");
+        Instant dropped = moment();
+        Backup second = client.after(first, "mariadb://diary").complete();
+
+        assertThat(
+                        client.restore(second, "mariadb://diary2?until:" + skipped)
+                                .logOf(LogLine.Level.WARNING))
+                .singleElement()
+                .asString()
+                .contains("not played", "TRUNCATE diary.t");
+        assertThat(failed(client.restore(second, "mariadb://diary3?until:" + dropped)))
+                .contains("denied");
+        assertThat(maria("diary", "SHOW TABLES"))
+                .as("no statement of the log hits the original")
+                .isEqualTo("anew");
+        complete(client.restore(second, "mariadb://diary?until:" + whole, Client::overwrite));
+        assertThat(maria("diary", "SELECT * FROM t; SELECT * FROM other.t"))
+                .isEqualTo("first\t5\nsecond\t5\nthird\t5\nonce");
+        assertNothingIsLeft();
+
+        maria("", "RESET MASTER");
+        assertThat(client.after(second, "mariadb://diary").run().logOf(LogLine.Level.WARNING))
+                .singleElement()
+                .asString()
+                .contains("The dump is whole");
+    }
+
+    @Test
+    void sqliteIsOfOneMomentWithEitherJournal() throws Exception {
+        client.sh("install -d -o nobody app");
+        for (String journal : new String[] {"wal", "delete"}) {
+            String sqlite =
+                    "/usr/sbin/runuser -u nobody -- sqlite3 -cmd '.timeout 60000' app/" + journal;
+            client.sh(
+                    sqlite
+                            + " 'PRAGMA journal_mode = "
+                            + journal
+                            + "; PRAGMA user_version = 9; CREATE TABLE z AS SELECT 0 AS money;"
+                            + " CREATE TABLE a AS SELECT value AS i, 100 AS money, randomblob(300) FROM generate_series(1, 20000)'");
+            String source = "sqlite://" + client.dir + "/app/" + journal;
+            String move =
+                    "BEGIN IMMEDIATE; UPDATE a SET money = money - 1 WHERE i % 200 = 0; UPDATE z SET money = money + 100; COMMIT;";
+            Backup backup = null;
+            try (var _ =
+                    client.meanwhile(
+                            sqlite
+                                    + " 'PRAGMA synchronous = OFF; "
+                                    + (move + "PRAGMA wal_checkpoint;").repeat(5)
+                                    + "'")) {
+                for (int i = 0; i < 4; i++) {
+                    backup = client.backup(source).complete();
+                    complete(client.restore(backup, source + i));
+                    assertThat(
+                                    client.sh(
+                                            sqlite
+                                                    + i
+                                                    + " 'PRAGMA integrity_check; PRAGMA user_version; SELECT (SELECT sum(money) FROM a) + money FROM z'"))
+                            .isEqualTo("ok\n9\n2000000");
+                }
+            }
+            client.sh(sqlite + " 'DELETE FROM a'");
+            assertThat(failed(client.restore(backup, source))).contains("exists");
+            complete(client.restore(backup, source, Client::overwrite));
+            assertThat(client.sh(sqlite + " 'SELECT count(*) FROM a'")).isEqualTo("20000");
+        }
+        assertThat(client.sh("stat -c '%U %a' app/* | sort -u; ls app"))
+                .startsWith("nobody 644\n")
+                .doesNotContain("holdfast", "root");
+
+        client.sh(
+                "sqlite3 secret 'CREATE TABLE t (x)'; chmod 600 secret; runuser -u nobody -- ln -s ../secret app/link; echo text > app/text");
+        assertThat(failed(client.backup("sqlite://" + client.dir + "/app/link").run()))
+                .contains("unable to open");
+        assertThat(failed(client.backup("sqlite://" + client.dir + "/app/text").run()))
+                .contains("not a database");
+    }
+
+    @Test
+    void execRunsOnlyWhatTheClientAllows() throws Exception {
+        assertThat(failed(client.backup("exec://ldap").run()))
+                .contains("exec/ldap/backup", "does not allow");
+        assertThatThrownBy(() -> client.backup("exec://../hooks"))
+                .hasMessageContaining("no plain name");
+        assertThatThrownBy(() -> client.backup("rman://a;reboot"))
+                .hasMessageContaining("no plain name");
+        client.program("agent/exec/ldap/backup", "echo \"$HOLDFAST_WHAT $*\"");
+        client.program(
+                "agent/exec/ldap/restore",
+                "cat > \"$HOLDFAST_WHAT.$HOLDFAST_BYTES.$HOLDFAST_OVERWRITE\"");
+        assertThat(failed(client.backup("exec://ldap/people?-n:1").run()))
+                .contains("parameter '-n:1'");
+        client.sh("printf '%s\\n' -n:1 > agent/exec/ldap/parameters");
+        Backup backup = client.backup("exec://ldap/people?-n:1").complete();
+        complete(client.restore(backup, "exec://ldap/copy"));
+        assertThat(client.dir.resolve("agent/exec/ldap/copy.12.false")).hasContent("people -n:1");
+        assertThat(failed(client.restore(backup, "exec://ldap/copy", client::foreign)))
+                .contains("restore-foreign");
+        assertThat(failed(client.restore(backup, "postgres://x")))
+                .contains("no dump of this method");
+        client.sh("chmod o+w agent/exec/ldap");
+        assertThat(failed(client.backup("exec://ldap").run())).contains("chmod go-w");
+    }
+
+    @Test
+    void aDumpThatFailsHalfWayIsInNoPiece() throws Exception {
+        client.program(
+                "agent/exec/half/backup", "head -c 9M /dev/urandom; echo tape broke >&2; exit 1");
+        client.program("agent/exec/empty/backup", "true");
+        client.program("agent/exec/good/backup", "echo whole");
+        Backup alone = client.backup("exec://half");
+        assertThat(failed(alone.run())).contains("exit code 1: tape broke");
+        assertThat(alone.outcome().getPieceHeader().isEmpty()).isTrue();
+        assertThat(failed(client.backup("exec://half", "exec://empty").run()))
+                .contains("tape broke", "written nothing");
+
+        client.sh("mkdir files; echo text > files/a");
+        Backup several = client.backup("exec://half", client.dir + "/files", "exec://good");
+        assertThat(several.outcome().getState()).isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
+        assertThat(several.outcome().getSourceFilesList()).containsExactly(-1L, 1L, 6L);
+        complete(client.restore(several, client.dir + "/as-files"));
+        assertThat(client.sh("cd as-files; find . -type f | sort"))
+                .isEqualTo("./exec:/good/stream\n." + client.dir + "/files/a");
+        assertThat(
+                        failed(
+                                client.restore(
+                                        several,
+                                        "exec://half",
+                                        order -> order.setFrom("exec:/half"))))
+                .contains("no dump at");
+    }
+
+    @Test
+    void aCancelledRestoreLeavesNothing() throws Exception {
+        pg("postgres", "CREATE DATABASE slow");
+        pg(
+                "slow",
+                "CREATE TABLE t (x int CHECK (current_database() = 'slow' OR pg_sleep(600) IS NULL)); INSERT INTO t VALUES (1)");
+        JobOrder order =
+                client.restoreOrder(
+                        client.backup("postgres://slow").complete(),
+                        "postgres://slow",
+                        Client::overwrite);
+        var events = client.fixture.agent().run(order);
+        while (pg(
+                        "postgres",
+                        "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND datname ~ 'holdfast'")
+                .isEmpty()) {
+            Thread.sleep(50);
+        }
+        client.fixture
+                .agent()
+                .cancel(
+                        CancelRequest.newBuilder()
+                                .setContext(client.fixture.context())
+                                .setJob(order.getJob())
+                                .build());
+        assertThat(AgentFixture.collect(events).outcome.getState())
+                .isEqualTo(Outcome.State.CANCELLED);
+        assertThat(pg("slow", "TABLE t")).isEqualTo("1");
+        assertNothingIsLeft();
+    }
+
+    @Test
+    void aVolumeIsReachedOnlyAsTheClientAllowsAndLeadsNowhereElse() throws Exception {
+        client.sh(
+                "mkdir -p nas/xyz; echo far > nas/xyz/a; ln -s $PWD/outside nas/link; mkdir outside; echo secret > outside/a");
+        String source = "files:///xyz?IP:10.10.11.99";
+        assertThat(failed(client.backup(source).run())).contains("no volume 10.10.11.99");
+        client.sh("echo 10.10.11.99 $PWD/nas none bind > agent/volumes");
+        Backup backup = client.backup(source).complete();
+        assertThat(client.backup(source).complete().outcome().getFilesUnchanged()).isEqualTo(1);
+        assertThat(failed(client.backup("files:///link?IP:10.10.11.99").run())).contains("symlink");
+        assertThatThrownBy(() -> client.backup("files:///../..?IP:10.10.11.99"))
+                .hasMessageContaining("no folder of a volume");
+        assertThat(failed(client.restore(backup, "files:///copy?IP:10.10.11.99")))
+                .contains("may only read");
+        client.sh("echo 10.10.11.99 $PWD/nas none bind,rw > agent/volumes");
+        assertThat(
+                        failed(
+                                client.restore(
+                                        backup, "files:///link?IP:10.10.11.99", Client::overwrite)))
+                .contains("symlink");
+        complete(client.restore(backup, "files:///copy?IP:10.10.11.99"));
+        assertThat(client.sh("cat nas/copy/a outside/a")).isEqualTo("far\nsecret");
+        assertThat(client.sh("cat /proc/self/mountinfo")).doesNotContain(client.dir + "/nas");
+    }
+}
