@@ -8,6 +8,7 @@ import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.HeldWalk;
 import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -206,28 +207,45 @@ final class FrameSender implements Overtaker.Line {
 
     /** Sends a DATA or NODE frame; a damaged one is noted instead. */
     private void send(ChunkStore.Tailed frame) throws IOException {
-        Optional<String> damage = send(frame.id());
-        if (damage.isPresent() && isSwept(frame.id())) {
-            book.held(frame.id());
-        } else if (damage.isPresent()) {
-            log.warn("Not shipped to {}: {}", peerName, damage.get());
-            book.damaged(next, new ShipStatus.Damage(frame.id(), frame.after(), damage.get()));
-        } else {
-            meter.moved(frame.after(), frame.frameBytes());
+        byte[] bytes;
+        try {
+            bytes = local.read(frame.id());
+        } catch (StoreException.Corrupt | StoreException.Missing e) {
+            if (isSwept(frame.id())) {
+                book.held(frame.id());
+            } else {
+                String damage = String.valueOf(e.getMessage());
+                log.warn("Not shipped to {}: {}", peerName, damage);
+                book.damaged(next, new ShipStatus.Damage(frame.id(), frame.after(), damage));
+            }
+            return;
         }
+        put(bytes);
+        book.held(frame.id());
+        meter.moved(frame.after(), frame.frameBytes());
     }
 
-    /** Sends a frame; says why not when its bytes are not what was stored. */
-    private Optional<String> send(ChunkId id) throws IOException {
+    /** A client has had its share of the peer's room. */
+    private static final class NoRoom extends IOException {}
+
+    /**
+     * Sends a frame that the log's order has passed, at its client's cost: the peer may have swept much of what a long job has sent.
+     *
+     * @return false when it is not whole here
+     */
+    private boolean sendAgain(UUID owner, ChunkId id) throws IOException {
         byte[] bytes;
         try {
             bytes = local.read(id);
         } catch (StoreException.Corrupt | StoreException.Missing e) {
-            return Optional.of(String.valueOf(e.getMessage()));
+            return false;
+        }
+        if (!takeRoom(owner, bytes.length)) {
+            throw new NoRoom();
         }
         put(bytes);
         book.held(id);
-        return Optional.empty();
+        return true;
     }
 
     /** Commits a piece at the peer, giving it whatever it still lacks. */
@@ -248,6 +266,7 @@ final class FrameSender implements Overtaker.Line {
                     next, new ShipStatus.Damage(id, frame.after(), String.valueOf(e.getMessage())));
             return;
         }
+        UUID owner = PieceHeader.parse(bytes).record().client();
         Set<ChunkId> tried = new HashSet<>();
         for (int round = 0; ; round++) {
             List<ChunkId> lacks = commit(bytes);
@@ -257,14 +276,16 @@ final class FrameSender implements Overtaker.Line {
                 return;
             }
             boolean progress = false;
-            for (ChunkId lacking : lacks) {
-                var _ = overtaker.takeTurn(this);
-                if (tried.add(lacking) && send(lacking).isEmpty()) {
-                    progress = true;
+            try {
+                for (ChunkId lacking : lacks) {
+                    var _ = overtaker.takeTurn(this);
+                    progress |= tried.add(lacking) && sendAgain(owner, lacking);
                 }
-            }
-            if (progress && round == LAST_SMALL_ROUND) {
-                offerAllBelow(id);
+                if (progress && round == LAST_SMALL_ROUND) {
+                    offerAllBelow(owner, id);
+                }
+            } catch (NoRoom e) {
+                progress = false;
             }
             if (!progress || round == COMMIT_ROUNDS) {
                 log.warn(
@@ -285,7 +306,7 @@ final class FrameSender implements Overtaker.Line {
      * Offers all that a piece reaches. A commit names only the uppermost of what the peer lacks, so it would take a round
      * for each level, and a client makes its manifest as deep as it likes. Takes two bits for each frame of the store.
      */
-    private void offerAllBelow(ChunkId piece) throws IOException {
+    private void offerAllBelow(UUID owner, ChunkId piece) throws IOException {
         settle();
         UUID pins = UUID.randomUUID();
         try {
@@ -298,7 +319,7 @@ final class FrameSender implements Overtaker.Line {
                     ids.add(id);
                 }
                 if (ids.size() == OFFERED_AT_ONCE || !walk.hasNext()) {
-                    offer(ids);
+                    offer(owner, ids);
                     ids.clear();
                 }
             }
@@ -307,11 +328,11 @@ final class FrameSender implements Overtaker.Line {
         }
     }
 
-    private void offer(List<ChunkId> ids) throws IOException {
+    private void offer(UUID owner, List<ChunkId> ids) throws IOException {
         BitSet missing = missing(ids);
         for (int i = missing.nextSetBit(0); i >= 0; i = missing.nextSetBit(i + 1)) {
             var _ = overtaker.takeTurn(this);
-            var _ = send(ids.get(i));
+            var _ = sendAgain(owner, ids.get(i));
         }
     }
 }

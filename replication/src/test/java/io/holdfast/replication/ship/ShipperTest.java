@@ -586,6 +586,23 @@ class ShipperTest {
         await("no complaint", () -> shipper.status().lastError().isEmpty());
     }
 
+    /** As after the peer has swept what a long job had sent. */
+    @Test
+    void whatIsSentAgainDoesNotFillThePeerEither() throws Exception {
+        peer.onDiskOf(4_000_000);
+        answersInItsPlace(new MemoryChunkStore(peer.incarnation()));
+        ChunkId flood = commit(local, TestFrames.ofAnother(1, 300, 20_000));
+        Shipper shipper = shipper(local);
+        shipper.expect(() -> List.of(flood));
+        shipper.start();
+        await("taken", () -> committed(shipper) == 1);
+        awaitCaughtUp(shipper);
+        answersInItsPlace(peer);
+
+        await("set aside", () -> !shipper.status().unshipped().isEmpty());
+        assertThat(peer.usage().freeBytes()).isGreaterThan(400_000);
+    }
+
     /** In the order of the log the small piece comes last. */
     @Test
     void aBackupOvertakesWhatAnotherClientHasWritten() throws Exception {
