@@ -25,6 +25,7 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Job;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TagRule;
 import io.holdfast.standard.TimeSpan;
@@ -392,6 +393,23 @@ final class JobEnds {
                 UUID.nameUUIDFromBytes(
                         ("job-ended/" + ended.job()).getBytes(StandardCharsets.UTF_8));
         log.submitWhileLeading(kept(ended), operation);
+        log.state()
+                .job(ended.job())
+                .filter(job -> job.state() != JobState.OPEN)
+                .ifPresent(
+                        job -> Thread.ofVirtual().name("end-ticket").start(() -> endTicket(job)));
+    }
+
+    /** A stolen agent would keep it, and use it for a day. A storage that does not hear this ends what is open later. */
+    private void endTicket(JobRecord job) {
+        Job.Pair pair = job.job().pairs().getFirst();
+        try {
+            Identifier stored = job.kind().equals("backup") ? pair.output() : pair.input();
+            peers.collector(RecordView.in(log.state()).physical(stored).endpoint())
+                    .endJobs(List.of(job.id()));
+        } catch (RemoteException | ApiException e) {
+            LOG.debug("The ticket of job {} is not ended: {}", job.id(), e.getMessage());
+        }
     }
 
     private Map<String, String> kept(JobRecord job, Map<String, String> fields) {

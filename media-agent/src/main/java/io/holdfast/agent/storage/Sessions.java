@@ -10,6 +10,7 @@ import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.Tickets;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkStore;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -100,12 +101,14 @@ final class Sessions {
 
         /** Free bytes that the client must leave on the disk. */
         long leaves(ChunkStore.Usage usage) {
-            return Math.max(usage.reservedBytes(), share.leavesBytes(usage.diskBytes()));
+            return Math.max(usage.reservedBytes(), share.leavesBytes(usage.diskBytes()))
+                    + (long) (spent.margin * Math.min(usage.diskBytes() / 100, MOST_MARGIN_BYTES));
         }
 
         /** Chunks that the client must leave room for in the store's index. */
         long leavesFrames(ChunkStore.Usage usage) {
-            return share.leavesFrames(usage.frames() + usage.freeFrames());
+            long all = usage.frames() + usage.freeFrames();
+            return share.leavesFrames(all) + (long) (spent.margin * all / 100);
         }
 
         /**
@@ -139,6 +142,12 @@ final class Sessions {
         volatile long lastUse;
         volatile boolean over;
         volatile @Nullable String noRoom;
+
+        /**
+         * From 0 to 1, and secret: how much of a hundredth more the job must leave free. Else two jobs that find where refusals
+         * begin would tell, to the byte, what a guess between them has taken.
+         */
+        final double margin = (RANDOM.nextDouble() + RANDOM.nextDouble()) / 2;
 
         Spent(UUID job, long now) {
             this.job = job;
@@ -193,6 +202,8 @@ final class Sessions {
     /** How long it is remembered what a job has used: until its ticket has ended. */
     private static final long REMEMBERED_NANOS = Tickets.LIFE.plusHours(1).toNanos();
 
+    private static final long MOST_MARGIN_BYTES = 2L << 30;
+    private static final SecureRandom RANDOM = new SecureRandom();
     private static final int RELEASES = 2;
     private static final UUID NO_OPERATION = new UUID(0, 0);
 
@@ -250,7 +261,10 @@ final class Sessions {
                 }
             }
         }
-        Spent spent = spent(purpose, ticket);
+        Spent spent =
+                purpose == Purpose.REPLICATE
+                        ? new Spent(NO_OPERATION, nanoClock.getAsLong())
+                        : spent(Wire.uuid(ticket.getJob(), "job id"));
         if (spent.over) {
             throw Errors.refused(
                     "Job " + spent.job + " is over, and its ticket with it", "Order the job again");
@@ -287,14 +301,8 @@ final class Sessions {
         return session;
     }
 
-    private Spent spent(Purpose purpose, TicketBody ticket) {
-        if (purpose == Purpose.REPLICATE) {
-            return new Spent(NO_OPERATION, nanoClock.getAsLong());
-        }
-        Spent spent =
-                jobs.computeIfAbsent(
-                        Wire.uuid(ticket.getJob(), "job id"),
-                        job -> new Spent(job, nanoClock.getAsLong()));
+    private Spent spent(UUID id) {
+        Spent spent = jobs.computeIfAbsent(id, job -> new Spent(job, nanoClock.getAsLong()));
         spent.lastUse = nanoClock.getAsLong();
         return spent;
     }
@@ -315,13 +323,10 @@ final class Sessions {
                 .collect(Collectors.toSet());
     }
 
-    /** Ends what these jobs have open, and lets them open no more. */
+    /** Ends what these jobs have open, and lets them open no more, also where they have opened none yet. */
     synchronized void endJobs(Collection<UUID> over) {
         for (UUID job : over) {
-            Spent spent = jobs.get(job);
-            if (spent != null) {
-                spent.over = true;
-            }
+            spent(job).over = true;
         }
         open.values().stream().filter(session -> session.spent.over).toList().forEach(this::end);
     }

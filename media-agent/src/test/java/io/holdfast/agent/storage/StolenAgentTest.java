@@ -45,7 +45,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -274,6 +276,32 @@ class StolenAgentTest extends StorageContract {
                 .hasMessageContaining("is over");
     }
 
+    @Test
+    void aTicketThatWasKeptEndsWithItsJob() {
+        service.end(List.of(Wire.uuid(backupTicket(1, "evil").getJob(), "job")));
+        assertThat(refused(() -> open(backupTicket(1, "evil")), ErrorDetail.Code.REFUSED))
+                .hasMessageContaining("is over");
+    }
+
+    /** With as much free, some jobs are refused and others are not. */
+    @Test
+    void whereRefusalsBeginIsAnotherPlaceForEachJob() throws Exception {
+        store.freeBytes = 50_000 + 4_096 + 5_000;
+        StorageClient evil = evil();
+        Set<Boolean> taken = new HashSet<>();
+        for (int job = 1; job < 100 && taken.size() < 2; job++) {
+            StorageSession session = open(backupTicket(job, "evil"), new UUID(8, job));
+            try {
+                putAll(evil, session, List.of(TestFrames.data(job, 1_000)));
+                taken.add(true);
+            } catch (RemoteException.Refused e) {
+                taken.add(false);
+            }
+            evil.closeSession(session);
+        }
+        assertThat(taken).hasSize(2);
+    }
+
     /** What it reads is pinned, and what is pinned after the end of a session would never be let go. */
     @Test
     void aStreamOfReadsEndsWithItsJob() throws Exception {
@@ -364,7 +392,7 @@ class StolenAgentTest extends StorageContract {
                 .hasMessageNotContaining("50");
         StorageClient node = client(PeerIdentity.NODE, "d1");
         putAll(node, node.replicate(new UUID(8, 9)), frames);
-        store.freeBytes = 60_000;
+        store.freeBytes = 70_000;
         // Where refusals begin is found once in a job: twice would tell what a guess has taken.
         List<byte[]> guess = List.of(TestFrames.data(2, 1_000));
         refused(() -> putAll(evil, session, guess), ErrorDetail.Code.FULL);
@@ -383,7 +411,7 @@ class StolenAgentTest extends StorageContract {
         refused(() -> putAll(evil, session, frames), ErrorDetail.Code.FULL);
         StorageClient victim = agent();
         putAll(victim, backup(victim), frames);
-        store.freeBytes = 110_000;
+        store.freeBytes = 120_000;
         putAll(evil, open(backupTicket(3, "evil"), new UUID(8, 3)), frames);
     }
 
