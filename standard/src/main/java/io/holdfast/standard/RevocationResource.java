@@ -1,5 +1,8 @@
 package io.holdfast.standard;
 
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
@@ -36,6 +39,25 @@ public record RevocationResource(String name, String signed, String who, String 
                 info.text("signed"),
                 info.text("who"),
                 info.optional("reason").orElse(""));
+    }
+
+    /** Whose certificates, as {@code agent/ID}: the fourth word of the signed line. */
+    public List<String> subjects() {
+        return List.of(word(3).split(",", -1));
+    }
+
+    /** Until when they had begun, in whole seconds: its third word. The line is checked before it is written, and not here. */
+    public Instant until() {
+        try {
+            return Instant.parse(word(2));
+        } catch (DateTimeException e) {
+            return Instant.EPOCH;
+        }
+    }
+
+    private String word(int number) {
+        String[] words = signed.split(" ", number + 2);
+        return words.length > number ? words[number] : "";
     }
 
     /** The resource of this view. */

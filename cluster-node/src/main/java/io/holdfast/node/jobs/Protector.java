@@ -18,7 +18,9 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Site;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
@@ -37,6 +39,9 @@ import org.slf4j.LoggerFactory;
 public final class Protector {
     private static final Logger LOG = LoggerFactory.getLogger(Protector.class);
     private static final int PIECES_A_ROUND = 200;
+
+    /** So that the pieces of one client, which the other site may never take, keep no other waiting. */
+    private static final int OF_ONE_CLIENT = 20;
 
     private final ClusterLog log;
     private final Peers peers;
@@ -57,7 +62,13 @@ public final class Protector {
         if (state.hasOneSite()) {
             return 0;
         }
-        List<JobRecord> waiting = state.unprotectedPieces().stream().limit(PIECES_A_ROUND).toList();
+        Map<UUID, Integer> ofClient = new HashMap<>();
+        List<JobRecord> waiting =
+                state.unprotectedPieces().stream()
+                        .filter(job ->
+                                ofClient.merge(job.client(), 1, Integer::sum) <= OF_ONE_CLIENT)
+                        .limit(PIECES_A_ROUND)
+                        .toList();
         if (waiting.isEmpty()) {
             return 0;
         }

@@ -28,6 +28,13 @@ public final class OldNodes {
         this.versions = versions;
     }
 
+    /** Whether a node of the first release answers. */
+    public boolean areThere() {
+        return versions.get().values().stream()
+                .flatMap(said -> Release.parse(said).stream())
+                .anyMatch(runs -> runs.compareTo(SECOND) < 0);
+    }
+
     /** Refuses a command that some node could not follow. @throws ApiException REFUSED, naming the node */
     public void requireKnown(Command command) {
         if (!(command instanceof Command.PutResource(Resource resource, _))) {

@@ -562,13 +562,13 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     public boolean awaitCaughtUp() throws InterruptedException {
         long index = log.appliedIndex();
         Set<UUID> pieces =
-                log.state().unprotectedPieces().stream()
+                log.state().awaitedPieces().stream()
                         .map(j -> j.id())
                         .collect(Collectors.toCollection(TreeSet::new));
         while (!closed && log.leads()) {
             boolean caughtUp =
                     log.protectedIndex() >= index
-                            && log.state().unprotectedPieces().stream()
+                            && log.state().awaitedPieces().stream()
                                     .noneMatch(j -> pieces.contains(j.id()));
             try {
                 if (caughtUp && pump.round()) {
@@ -586,7 +586,11 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     @Override
     public boolean isLevel() {
         long index = log.appliedIndex();
-        return log.state().unprotectedPieces().isEmpty()
+        // An older node would refuse the move's entry for any piece.
+        return (log.oldNodes().areThere()
+                                ? log.state().unprotectedPieces()
+                                : log.state().awaitedPieces())
+                        .isEmpty()
                 && pump.round()
                 && log.protectedIndex() >= index;
     }
@@ -594,7 +598,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     /** Whether what the other site lacks is little enough for a planned move. */
     @Override
     public boolean lagBounded() {
-        return log.state().unprotectedPieces().size() <= 100;
+        return log.state().awaitedPieces().size() <= 100;
     }
 
     @Override

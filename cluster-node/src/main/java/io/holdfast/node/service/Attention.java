@@ -29,9 +29,11 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
@@ -165,13 +167,17 @@ public final class Attention {
                                             watch.of(s).stream()
                                                     .noneMatch(PeerWatch.Seen::reachable))));
         }
-        if (state.repl().mode() == ReplState.Mode.SYNC
+        if (Set.of(ReplState.Mode.SYNC, ReplState.Mode.CATCHUP).contains(state.repl().mode())
                 && (active == site || watch.silentSince(active).isEmpty())) {
             List<JobRecord> behind = state.unprotectedPieces();
             behind.stream()
-                    .mapToLong(JobRecord::endedMicros)
-                    .min()
-                    .ifPresent(ended -> facts.add(new Fact.NotShipped(behind.size(), ended)));
+                    .min(Comparator.comparingLong(JobRecord::endedMicros))
+                    .map(oldest ->
+                            new Fact.NotShipped(
+                                    behind.size(),
+                                    oldest.endedMicros(),
+                                    oldest.row().orElseThrow().clientName()))
+                    .ifPresent(facts::add);
         }
         if (role == SiteRole.FENCED || role == SiteRole.RECONCILING) {
             facts.add(

@@ -172,7 +172,7 @@ public final class GroupWatch implements RaftEvents, AutoCloseable {
             machine.accept(says);
         }
         boolean safe =
-                state.repl().mode() == ReplState.Mode.SYNC && state.unprotectedPieces().isEmpty();
+                state.repl().mode() == ReplState.Mode.SYNC && state.awaitedPieces().isEmpty();
         if (backupsProtected == null || safe != backupsProtected) {
             backupsProtected = safe;
             machine.accept(new SiteEvent.DataStanding(safe));

@@ -225,7 +225,7 @@ public final class PlannedMove {
     /** Whose complete backups the other site lacks, and how much they say that they have stored; the largest first. */
     static String lacking(ClusterState state) {
         Map<String, LongSummaryStatistics> byClient = new TreeMap<>();
-        for (JobRecord job : state.unprotectedPieces()) {
+        for (JobRecord job : state.awaitedPieces()) {
             byClient.computeIfAbsent(
                             job.row().orElseThrow().clientName(), _ -> new LongSummaryStatistics())
                     .accept(job.totals().bytesStored());

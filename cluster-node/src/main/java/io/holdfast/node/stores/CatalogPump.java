@@ -20,6 +20,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -178,7 +179,7 @@ public final class CatalogPump {
             }
             applied = to.client().apply(page.database(), ownRows(wanted, page.entries()));
         }
-        return listsAll(to, waiting);
+        return listsAll(to, awaited(waiting));
     }
 
     /**
@@ -193,6 +194,23 @@ public final class CatalogPump {
             }
         }
         return true;
+    }
+
+    /** Without the rows of pieces that nobody waits for any more. */
+    private List<CatalogStatus.Aside> awaited(List<CatalogStatus.Aside> rows) {
+        if (rows.isEmpty()) {
+            return rows;
+        }
+        ClusterState state = record.get();
+        Set<UUID> givenUp = new HashSet<>(piecesOf(state.unprotectedPieces()));
+        givenUp.removeAll(piecesOf(state.awaitedPieces()));
+        return rows.stream().filter(row -> !givenUp.contains(row.piece())).toList();
+    }
+
+    private static Set<UUID> piecesOf(List<JobRecord> jobs) {
+        return jobs.stream()
+                .map(job -> job.row().orElseThrow().piece())
+                .collect(Collectors.toSet());
     }
 
     /** The entries as a catalog gets them that has only the rows of its own clients. */
@@ -296,11 +314,7 @@ public final class CatalogPump {
     /** A large backup that smaller ones have overtaken on the line needs nobody. */
     private void note(Way way, List<CatalogStatus.Aside> waiting) {
         Set<UUID> underWay =
-                waiting.isEmpty()
-                        ? Set.of()
-                        : record.get().unprotectedPieces().stream()
-                                .map(job -> job.row().orElseThrow().piece())
-                                .collect(Collectors.toSet());
+                waiting.isEmpty() ? Set.of() : piecesOf(record.get().unprotectedPieces());
         aside.put(
                 way,
                 waiting.stream()

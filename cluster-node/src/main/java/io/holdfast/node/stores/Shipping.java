@@ -199,7 +199,7 @@ public final class Shipping implements AutoCloseable {
     /** The PIECE frames of complete backups that are not known to be at a storage of the other site, and should be. */
     static List<ChunkId> unprotected(ClusterState state, Endpoint storage, Site at) {
         RecordView lookup = RecordView.in(state);
-        return state.unprotectedPieces().stream()
+        return state.awaitedPieces().stream()
                 .filter(job ->
                         job.row()
                                 .map(row -> Identifier.parse(row.location()))

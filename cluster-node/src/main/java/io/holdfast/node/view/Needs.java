@@ -152,8 +152,8 @@ public final class Needs {
         record Unanswered(String type, Endpoint endpoint, Site site, long sinceMicros)
                 implements Fact {}
 
-        /** Backups that have not reached the other site, though its nodes answer; the oldest of them ended then. */
-        record NotShipped(int pieces, long endedMicros) implements Fact {}
+        /** Backups that have not reached the other site, though its nodes answer; the oldest of them ended then, and is that client's. */
+        record NotShipped(int pieces, long endedMicros, String client) implements Fact {}
 
         /** A store whose newest mark or sweep has failed, and why. */
         record CollectionFailed(Endpoint storage, Site site, String why) implements Fact {}
@@ -516,7 +516,8 @@ public final class Needs {
                                 + ": "
                                 + f.pieces()
                                 + (f.pieces() == 1 ? " backup has" : " backups have")
-                                + " not reached the other site, though its nodes answer",
+                                + " not reached the other site, though its nodes answer; the oldest is of client "
+                                + f.client(),
                         "holdfast storage list"));
     }
 

@@ -20,13 +20,16 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
 import io.holdfast.standard.ReplicationResource;
+import io.holdfast.standard.RevocationResource;
 import io.holdfast.standard.Site;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -210,6 +213,35 @@ class CatalogPumpTest {
 
         assertThat(dr.pieces()).containsExactly(piece(8));
         assertThat(pump.setAside()).singleElement().asString().contains(piece(7).toString());
+    }
+
+    /** It may have written more than DR will ever take. */
+    @Test
+    void nobodyWaitsForTheBackupOfARevokedClient() throws Exception {
+        JobRecord flood = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
+        CatalogRow row =
+                new CatalogRow(flood.row().orElseThrow(), flood.pieceHeader().orElseThrow());
+        missing.add(row.header());
+        Served main = local("main", 1);
+        var _ = pump.round();
+        main.record(row, row(8, "main"));
+        var _ = pump.round();
+        assertThat(pump.round()).isFalse();
+
+        String signed =
+                "holdfast-revocation-1 %s %s agent/%s signature"
+                        .formatted(
+                                TestCluster.CLUSTER,
+                                Instant.ofEpochSecond(cluster.now() / 1_000_000),
+                                TestCluster.CRIT);
+        cluster.put(
+                new RevocationResource("crit", signed, "ada", "").toResource(new UUID(0x4e7, 1)));
+        assertThat(pump.round()).isTrue();
+        assertThat(cluster.state().unprotectedPieces()).containsExactly(flood);
+        cluster.switchover(new Epoch(2, Site.DR));
+
+        JobRecord enrolledAnew = cluster.complete(cluster.backup(TestCluster.CRIT, 2));
+        assertThat(cluster.state().awaitedPieces()).containsExactly(enrolledAnew);
     }
 
     @Test

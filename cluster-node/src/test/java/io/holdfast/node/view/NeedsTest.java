@@ -389,9 +389,9 @@ class NeedsTest {
 
     @Test
     void aBackupThatDoesNotArriveIsToldWhileReplicationIsInSync() {
-        List<Needs.Fact> facts = List.of(new Needs.Fact.NotShipped(21, 0));
+        List<Needs.Fact> facts = List.of(new Needs.Fact.NotShipped(21, 0, "db1"));
         assertThat(Needs.of(facts, 60_000_000)).isEmpty();
         assertThat(Needs.of(facts, Needs.micros(Needs.SHIPPED)).getFirst().what())
-                .contains("21 backups have not reached the other site");
+                .contains("21 backups have not reached the other site", "of client db1");
     }
 }

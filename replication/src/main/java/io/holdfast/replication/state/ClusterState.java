@@ -10,11 +10,14 @@ import io.holdfast.replication.state.Reply.Refused;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.RevocationResource;
 import io.holdfast.standard.Site;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -198,6 +201,31 @@ public final class ClusterState {
     public List<JobRecord> unprotectedPieces() {
         Set<UUID> lost = lostPieces();
         return s.jobs.lists().unprotected().stream().filter(j -> !lost.contains(j.id())).toList();
+    }
+
+    /**
+     * Of the {@link #unprotectedPieces}, those that SYNC and a planned move wait for: all but those whose agent was revoked since
+     * they began. A stolen one can write more than the other site takes, and expiring that takes a week.
+     */
+    public List<JobRecord> awaitedPieces() {
+        List<JobRecord> pieces = unprotectedPieces();
+        if (pieces.isEmpty()) {
+            return pieces;
+        }
+        Map<String, Long> revokedUntil = new HashMap<>();
+        for (VersionedResource resource : resources(Resource.Type.REVOCATION)) {
+            RevocationResource revocation = RevocationResource.of(resource.resource());
+            revocation
+                    .subjects()
+                    .forEach(subject ->
+                            revokedUntil.merge(
+                                    subject, revocation.until().getEpochSecond(), Math::max));
+        }
+        return pieces.stream()
+                .filter(job ->
+                        job.openedMicros() / 1_000_000
+                                > revokedUntil.getOrDefault("agent/" + job.client(), -1L))
+                .toList();
     }
 
     /** The completed jobs whose pieces were lost with a storage. */

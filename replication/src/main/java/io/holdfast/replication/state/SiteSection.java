@@ -229,7 +229,7 @@ final class SiteSection extends Section {
                             + " any more; "
                             + all.view().openJobs().size()
                             + " jobs are open, "
-                            + all.view().unprotectedPieces().size()
+                            + all.view().awaitedPieces().size()
                             + " pieces are not at the other site.",
                     "Take it back with 'holdfast failover --force' at site "
                             + epoch.site().word()
@@ -255,7 +255,7 @@ final class SiteSection extends Section {
         return drain != null
                 && drain.target() == target
                 && all.view().openJobs().isEmpty()
-                && all.view().unprotectedPieces().isEmpty();
+                && all.view().awaitedPieces().isEmpty();
     }
 
     /** What is at risk goes into the loss ledger, and jobs that were open end. */
