@@ -59,6 +59,7 @@ class LayeringTest {
             List.of(
                     "record",
                     "jobs",
+                    "methods",
                     "view",
                     "site",
                     "stores",

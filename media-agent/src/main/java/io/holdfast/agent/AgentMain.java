@@ -2,6 +2,7 @@ package io.holdfast.agent;
 
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.join.AgentJoin;
+import io.holdfast.agent.push.Launcher;
 import io.holdfast.agent.settings.SettingsService;
 import io.holdfast.agent.tls.ChannelCache;
 import io.holdfast.agent.tls.GrpcServerHost;
@@ -26,6 +27,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
@@ -79,26 +81,37 @@ public final class AgentMain {
             e.problems().forEach(err::println);
             return 2;
         }
-        Agent agent;
         try {
-            agent = start(config);
+            return new Launcher(Path.of(args[1]), config.dataDir(), out)
+                    .run((version, sha256) -> serve(config, version, sha256, out));
         } catch (AccessDeniedException e) {
             err.println("holdfast agent: " + FileAccess.explain(e));
             return 1;
         } catch (IOException e) {
             err.println("holdfast agent: " + e.getMessage());
             return 1;
-        }
-        Runtime.getRuntime().addShutdownHook(new Thread(agent::close, "stop"));
-        out.println("holdfast agent " + agent.identity().id() + " listens on " + agent.endpoint());
-        out.flush();
-        try {
-            agent.awaitClosed();
         } catch (InterruptedException e) {
-            agent.close();
             Thread.currentThread().interrupt();
+            return 0;
         }
-        return 0;
+    }
+
+    /** Runs this program's own agent, until it is stopped or makes way for another. */
+    private static int serve(AgentConfig config, String version, String sha256, PrintStream out)
+            throws IOException, InterruptedException {
+        CountDownLatch makesWay = new CountDownLatch(1);
+        Agent agent =
+                start(config, version, Optional.of(new Launcher.Ward(sha256, makesWay::countDown)));
+        Thread stop = new Thread(agent::close, "stop");
+        try (agent) {
+            Runtime.getRuntime().addShutdownHook(stop);
+            out.println(
+                    "holdfast agent " + agent.identity().id() + " listens on " + agent.endpoint());
+            out.flush();
+            makesWay.await();
+        }
+        Runtime.getRuntime().removeShutdownHook(stop);
+        return Launcher.AGAIN;
     }
 
     /** A running agent. Thread-safe. */
@@ -109,7 +122,7 @@ public final class AgentMain {
         private final MediaAgentService service;
         private final ChannelCache channels;
         private final FileChannel lock;
-        private final CountDownLatch stopped = new CountDownLatch(1);
+
         private boolean closed;
 
         Agent(
@@ -148,12 +161,6 @@ public final class AgentMain {
             host.close();
             channels.close();
             closeQuietly(lock);
-            stopped.countDown();
-        }
-
-        /** Waits until somebody has closed it. */
-        public void awaitClosed() throws InterruptedException {
-            stopped.await();
         }
     }
 
@@ -164,6 +171,11 @@ public final class AgentMain {
      *     another agent uses, an address that is taken
      */
     public static Agent start(AgentConfig config) throws IOException {
+        return start(config, VERSION, Optional.empty());
+    }
+
+    private static Agent start(AgentConfig config, String version, Optional<Launcher.Ward> ward)
+            throws IOException {
         TlsMaterial tls = TlsMaterial.load(config.identityDir());
         PeerIdentity identity = tls.identity();
         if (config.clusterId().isPresent()
@@ -202,8 +214,9 @@ public final class AgentMain {
                                             channels.channel(endpoint, PeerIdentity.STORAGE, id),
                                     config.dataDir(),
                                     config.workers(),
-                                    VERSION,
+                                    version,
                                     InstantSource.system()));
+            ward.ifPresent(service.listener()::replacedBy);
             RehearsalService rehearsal =
                     new RehearsalService(
                             new RehearsalService.Options(

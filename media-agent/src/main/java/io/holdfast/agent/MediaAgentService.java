@@ -39,6 +39,7 @@ import io.holdfast.agent.proto.v1.PushRequest;
 import io.holdfast.agent.proto.v1.QueryReply;
 import io.holdfast.agent.proto.v1.QueryRequest;
 import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.agent.push.Listener;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.agent.wire.ContextCheck;
@@ -58,7 +59,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -100,9 +100,8 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     private final Orders orders;
     private final NameIndex names;
 
-    /** What the agent says it can do, with the version of each: the directions first, then its methods. */
-    private final Map<String, String> versions = new LinkedHashMap<>();
-
+    private final Methods methods;
+    private final Listener listener;
     private final Map<UUID, AgentJob> jobs = new ConcurrentHashMap<>();
     private final Semaphore running = new Semaphore(RUNNING_JOBS, true);
     private volatile boolean closed;
@@ -154,9 +153,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         more.addAll(others);
         more.addAll(Databases.methods(home, options.version()));
         VolumeMethod.clearLeftovers(home);
-        Methods methods = new Methods(new VolumeMethod(files, files, home), more);
-        List.of("READ", "WRITE", "LIST").forEach(name -> versions.put(name, options.version()));
-        methods.all().forEach(method -> versions.put(method.name(), method.version()));
+        this.methods = new Methods(new VolumeMethod(files, files, home), more);
         this.names =
                 new NameIndex(options.dataDir().resolve("names"), options.keys(), options.clock());
         this.book = JobBook.open(options.dataDir().resolve("jobs"));
@@ -165,6 +162,35 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                         options,
                         methods,
                         new HookedBackups(new Hooks(options.dataDir().resolve("hooks")), book));
+        MethodHost host =
+                new MethodHost(
+                        options.version(), options.dataDir(), options.workers(), options.clock());
+        this.listener = new Listener(host, options.tls(), methods, new OpenJobs());
+    }
+
+    /** What takes pushed methods. */
+    Listener listener() {
+        return listener;
+    }
+
+    private final class OpenJobs implements Listener.Jobs {
+        @Override
+        public boolean isIdle() {
+            synchronized (MediaAgentService.this) {
+                return jobs.values().stream().allMatch(AgentJob::hasEnded);
+            }
+        }
+
+        @Override
+        public boolean retire() {
+            synchronized (MediaAgentService.this) {
+                boolean idle = isIdle();
+                if (idle) {
+                    closed = true;
+                }
+                return idle;
+            }
+        }
     }
 
     private Path cacheFolder() {
@@ -179,8 +205,16 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                     check.acceptStale(request.getContext());
                     PeerIdentity.currentIn(SERVERS, "who an agent is");
                     DescribeReply.Builder agent = DescribeReply.newBuilder();
-                    versions.forEach((name, version) ->
-                            agent.addMethodsBuilder().setName(name).setVersion(version));
+                    List.of("READ", "WRITE", "LIST")
+                            .forEach(name ->
+                                    agent.addMethodsBuilder()
+                                            .setName(name)
+                                            .setVersion(options.version()));
+                    methods.all()
+                            .forEach(one ->
+                                    agent.addMethodsBuilder()
+                                            .setName(one.name())
+                                            .setVersion(one.version()));
                     return agent.setCluster(Wire.bytes(options.identity().cluster()))
                             .setRole(options.identity().role())
                             .setId(options.identity().id())
@@ -197,10 +231,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 () -> {
                     check.acceptStale(request.getContext());
                     PeerIdentity.currentIn(SERVERS, "what an agent can do");
-                    return QueryReply.newBuilder()
-                            .setPresent(versions.containsKey(request.getMethod()))
-                            .setVersion(versions.getOrDefault(request.getMethod(), ""))
-                            .build();
+                    return listener.query(request);
                 });
     }
 
@@ -211,11 +242,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 () -> {
                     PeerIdentity.currentIn(SERVERS, "pushing a method");
                     check.accept(request.getContext());
-                    throw Errors.refused(
-                            "Refused method "
-                                    + request.getMethod().getName()
-                                    + ": this agent does not take pushed methods",
-                            "Install an agent that has the method");
+                    return listener.push(request);
                 });
     }
 

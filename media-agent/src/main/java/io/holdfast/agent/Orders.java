@@ -26,9 +26,11 @@ import io.holdfast.standard.Chunking;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -97,6 +99,7 @@ final class Orders {
                 what.getNamedCount() == 0
                         ? methods.forSource(input).source(backup)
                         : StreamBackup.ofSeveral(backup, methods);
+        String versions = versions(input);
         String storageId = Tickets.read(order.getTicket()).getStorage();
         Work work =
                 monitor -> {
@@ -111,7 +114,9 @@ final class Orders {
                                 what.getBytesPerSecond() == 0
                                         ? session
                                         : pace.limit(session, what.getBytesPerSecond(), monitor);
-                        return transfer.run(sent, monitor);
+                        return transfer.run(sent, monitor)
+                                .setMethods(versions)
+                                .setAgentVersion(options.version());
                     }
                 };
         return transfer instanceof Method.FromSnapshot snapshot
@@ -142,6 +147,14 @@ final class Orders {
         }
         return "does not answer. What it has acknowledged is kept. Start it, or mend the way to it,"
                 + " then run the job again; only what it lacks is sent";
+    }
+
+    /** The methods that serve an input now, each with its version. */
+    private String versions(Identifier input) {
+        return Source.methodsOf(input).stream()
+                .flatMap(name -> methods.named(name).stream())
+                .map(method -> method.name() + " " + method.version())
+                .collect(Collectors.joining(", "));
     }
 
     private Work restore(UUID id, JobOrder order, RestoreOrder what, Epoch epoch) {

@@ -33,6 +33,12 @@ public record CatalogRecord(
         long sizeBytes,
         String originCatalog,
         Map<String, String> optional) {
+    /** The optional field with the methods that have made a piece: {@code files 0.2, tar 1.0}. */
+    public static final String METHODS = "methods";
+
+    /** The optional field with the version of the agent that has made it. */
+    public static final String AGENT = "agent";
+
     /** Copies the map, sorted. */
     public CatalogRecord {
         optional = java.util.Collections.unmodifiableSortedMap(new TreeMap<>(optional));

@@ -228,6 +228,14 @@ public record ClientResource(
         return isDevice() && drAddress.isEmpty();
     }
 
+    /** The methods that its sources need, as an agent calls them. */
+    public List<String> methods() {
+        return sources.stream()
+                .map(source -> Source.isNamed(source) ? Source.parse(source).word() : Source.FILES)
+                .distinct()
+                .toList();
+    }
+
     /** The folder that all sources are in; a source that is alone, itself. */
     public String sourcePath() {
         if (sources.size() > 1 && sources.stream().anyMatch(Source::isNamed)) {

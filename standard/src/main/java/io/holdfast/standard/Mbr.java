@@ -21,7 +21,7 @@ import java.util.UUID;
  * @param sites the server nodes of each site, in order of preference
  * @param resourceDb where the resource DB lives, for example {@code raft:<lineage>}
  * @param defaultCatalog catalog of clients that name none: a catalog resource's name
- * @param methodRepository where methods to push are kept
+ * @param methodRepository where methods to push are kept: see {@link #methodFolder}
  * @param epoch newest epoch known when this was written
  * @param lineage id of the Raft group that holds MBR and resource DB
  * @param chunking how every store of this cluster cuts
@@ -43,6 +43,9 @@ public record Mbr(
         Optional<Site> leaving) {
     /** The profile of a cluster that has no DR site. */
     public static final String ONE_SITE = "one-site";
+
+    /** The method repository of a new cluster: the folder {@code methods} among the data of each node. */
+    public static final String METHODS_ON_NODES = "nodes:methods";
 
     private static final List<String> PROFILES =
             List.of(ONE_SITE, "p2-small", "p2", "p3-small", "p3");
@@ -106,6 +109,17 @@ public record Mbr(
                 chunking,
                 1,
                 Optional.empty());
+    }
+
+    /**
+     * The folder of the method repository, among the data of each node: {@code nodes:FOLDER}. Its name begins with {@code
+     * methods}, so that it is none of the node's others. An MBR that says {@code none}, as older ones do, has the usual one.
+     */
+    public String methodFolder() {
+        return (methodRepository.matches("nodes:methods[\\w-]*")
+                        ? methodRepository
+                        : METHODS_ON_NODES)
+                .substring("nodes:".length());
     }
 
     /** Whether the cluster has this site. */

@@ -94,6 +94,10 @@ public record Resource(
         VERDICT,
         /** What is kept for the portal about a person or a client: settings, a hand-over, a message. */
         OWNER_NOTE,
+        /** The packages of a method, and which version each client is to have; signed. */
+        METHOD,
+        /** The keys with which a vendor of packages signs; signed. */
+        VENDOR,
         /** Who is told what, and how. */
         ALERT,
         /** Certificates that nobody accepts any more. */

@@ -101,7 +101,7 @@ public final class ResourceFields {
                     case OWNER -> OwnerResource.of(resource).toResource(id);
                     case OPERATOR -> OperatorResource.of(resource).toResource(id);
                     case GROUP_RESTORE -> resource;
-                    case INVITATION, REVOCATION -> resource;
+                    case INVITATION, REVOCATION, METHOD, VENDOR -> resource;
                 };
         return new Resource(
                 id,

@@ -211,7 +211,7 @@ class FormatsTest {
                                 case GROUP_RESTORE -> resource;
                                 case APPROVAL, FOUR_EYES -> resource;
                                 case REHEARSAL -> RehearsalResource.of(resource).toResource(ID);
-                                case INVITATION -> resource;
+                                case INVITATION, METHOD, VENDOR -> resource;
                                 case ACCOUNT, SIGN_ON, PORTAL, VERDICT, OWNER_NOTE -> resource;
                                 case OWNER -> OwnerResource.of(resource).toResource(ID);
                                 case OPERATOR -> OperatorResource.of(resource).toResource(ID);

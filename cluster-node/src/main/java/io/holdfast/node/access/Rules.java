@@ -14,6 +14,7 @@ import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.MethodApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.ReconcileView;
@@ -158,6 +159,12 @@ final class Rules {
                 CertificateApi.AgentToCertify.class,
                 (r, a) -> r.when(r.has(a.client()), "client " + a.client()).certifyAgent(a));
 
+        whole(VIEW, "methods");
+        scoped(
+                Permission.CLIENTS,
+                "pushMethods",
+                MethodApi.Push.class,
+                (r, push) -> r.forClient(push.client()).pushMethods(push));
         somewhere(RESTORE, "sealedPiece", Rules::sealedPiece);
         judged(
                 RESTORE,

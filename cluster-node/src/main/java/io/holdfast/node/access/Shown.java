@@ -52,7 +52,7 @@ final class Shown {
         Optional<ResourceView> whole = Optional.of(view);
         return switch (resource.type()) {
             case GROUP, SCHEDULE, POLICY, DEVICE, CATALOG, CONTACT -> whole;
-            case REPLICATION, REHEARSAL, REVOCATION, OPERATOR, OWNER, PORTAL ->
+            case REPLICATION, REHEARSAL, REVOCATION, OPERATOR, OWNER, PORTAL, METHOD, VENDOR ->
                     whole.filter(_ -> reach.isAll());
             // Who changes a client writes its secrets back as they were.
             case CLIENT ->

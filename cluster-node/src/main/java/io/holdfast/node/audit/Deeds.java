@@ -97,7 +97,8 @@ final class Deeds {
                     "ids",
                     "text",
                     "rights",
-                    "role");
+                    "role",
+                    "says");
 
     private static final Pattern KEY_LIKE = Pattern.compile("[A-Za-z0-9+/_=-]{60,}");
     private static final int MOST_VALUE = 300;

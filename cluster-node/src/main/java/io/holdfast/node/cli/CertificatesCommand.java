@@ -142,6 +142,7 @@ final class CertificatesCommand extends ApiCommand {
             if (!Hosted.isCurrent()) {
                 renewed.add(own.identity().subject());
                 record(cluster, own);
+                new MethodRepository(cluster).renew();
             }
             if (!cluster.read(api -> api.resources(Resource.Type.ACCOUNT.word())).isEmpty()) {
                 renewed.addAll(new Accounts(cluster).renew(issuer, life));

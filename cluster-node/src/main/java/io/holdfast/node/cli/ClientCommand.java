@@ -17,6 +17,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -64,6 +65,9 @@ final class ClientCommand {
                 ? address
                 : Endpoint.of(Endpoint.parse(address).host(), AGENT_PORT).toString();
     }
+
+    /** A client, with the keys that its agents are to get. */
+    record Keyed(ResourceView view, ClientKeys keys) {}
 
     /** Adds a client. */
     @Command(
@@ -138,7 +142,7 @@ final class ClientCommand {
             FieldOptions.add(command, Kind.CLIENT, true, Set.of("address", "owner", "group"));
         }
 
-        private ClientResource client(ClusterClient cluster) {
+        private static ClientResource client(ClusterClient cluster, CommandSpec spec, String name) {
             Map<String, String> given = FieldOptions.given(spec, Kind.CLIENT);
             given.put("address", withPort(given.getOrDefault("address", name)));
             given.computeIfPresent("drAddress", (_, address) -> withPort(address));
@@ -154,8 +158,10 @@ final class ClientCommand {
                             .toResource());
         }
 
-        @Override
-        int run(ClusterClient cluster, Output output) throws Exception {
+        /** The client that a command's fields describe, with its first keys. Nothing is written yet. */
+        static Keyed fresh(
+                ClusterClient cluster, CommandSpec spec, String name, @Nullable Path passphraseFile)
+                throws IOException {
             if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,62}")) {
                 throw new Problem(
                         ExitCode.USAGE,
@@ -164,7 +170,7 @@ final class ClientCommand {
                                 + "' cannot be a client's name: its agents' folders are called so.",
                         "Use letters, digits, '.', '_' and '-', at most 63.");
             }
-            ClientResource client = client(cluster);
+            ClientResource client = client(cluster, spec, name);
             String group = client.group();
             String domainKey = client.domainKey();
             List<ResourceView> others =
@@ -204,9 +210,18 @@ final class ClientCommand {
                                                     + "."));
             UUID id = Uuid7.of(InstantSource.system().millis(), new SecureRandom());
             Resource resource = client.toResource(id);
-            ResourceView added = ResourceView.of(resource, 0);
-            ClientKeys keys =
-                    Enrolment.firstKeys(cluster, resource, key.toResource(), passphraseFile);
+            return new Keyed(
+                    ResourceView.of(resource, 0),
+                    Enrolment.firstKeys(cluster, resource, key.toResource(), passphraseFile));
+        }
+
+        @Override
+        int run(ClusterClient cluster, Output output) throws Exception {
+            Keyed fresh = fresh(cluster, spec, name, passphraseFile);
+            ResourceView added = fresh.view();
+            ClientKeys keys = fresh.keys();
+            UUID id = added.id();
+            ClientResource client = ClientResource.of(added.toResource());
             if (invite
                     || Endpoint.parse(
                                     FieldOptions.given(spec, Kind.CLIENT)
@@ -280,11 +295,21 @@ final class ClientCommand {
         return Stream.concat(Stream.of(client.address()), client.drAddress().stream()).toList();
     }
 
-    private static ResourceView named(ClusterClient cluster, Resource.Type type, String name) {
+    static ResourceView named(ClusterClient cluster, Resource.Type type, String name) {
         return cluster.read(api -> api.resources(type.word())).stream()
                 .filter(r -> r.name().equals(name) || r.id().toString().equals(name))
                 .findFirst()
                 .orElseThrow(() -> missing(type, name));
+    }
+
+    /** Whether a client was revoked, and none of its agents has joined since. */
+    static boolean isRevoked(ClusterClient cluster, Resource client) {
+        Optional<Instant> revoked =
+                Revoking.known(cluster).until(PeerIdentity.AGENT + "/" + client.id());
+        return revoked.isPresent()
+                && BOTH.stream()
+                        .flatMap(site -> RecordedKey.of(client, site).stream())
+                        .noneMatch(key -> key.since().isAfter(revoked.get()));
     }
 
     private static Problem missing(Resource.Type type, String name) {
@@ -359,12 +384,7 @@ final class ClientCommand {
                         "Client " + client.name() + " has no address at DR.",
                         "Give it one with --dr-address.");
             }
-            Optional<Instant> revoked =
-                    Revoking.known(cluster).until(PeerIdentity.AGENT + "/" + client.id());
-            if (revoked.isPresent()
-                    && BOTH.stream()
-                            .flatMap(s -> RecordedKey.of(client, s).stream())
-                            .noneMatch(k -> k.since().isAfter(revoked.get()))) {
+            if (isRevoked(cluster, client)) {
                 throw new Problem(
                         ExitCode.REFUSED,
                         "Client " + client.name() + " was revoked: a thief may know its secret.",

@@ -53,6 +53,8 @@ public final class HoldfastCommand implements Runnable {
                     ServerCommand.class,
                     AgentCommand.class,
                     ClientCommand.class,
+                    BootstrapCommand.class,
+                    MethodCommand.class,
                     RecordCommands.Groups.class,
                     RecordCommands.Schedules.class,
                     RecordCommands.Devices.class,
@@ -229,6 +231,7 @@ public final class HoldfastCommand implements Runnable {
             }
         }
         RecordCommands.addTo(line);
+        BootstrapCommand.addFields(line);
         line.registerConverter(ShortId.class, ShortId::parse);
 
         line.setUsageHelpLongOptionsMaxWidth(30);

@@ -1,10 +1,12 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.agent.OneLine;
 import io.holdfast.agent.join.Token;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.standard.Endpoint;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,16 +54,38 @@ record JoinLine(String invitation, String where, String line, String token, Stri
 
     /** The script that fetches exactly this archive. */
     static String script(Token token, Path archive) throws IOException {
-        try (InputStream in =
-                Objects.requireNonNull(JoinLine.class.getResourceAsStream("join.sh"))) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8)
-                    .replace(
-                            "{{urls}}",
-                            token.doors().stream()
-                                    .map(door -> "'" + url(token, door) + "/agent'")
-                                    .collect(Collectors.joining(" ")))
-                    .replace("{{bytes}}", Long.toString(2 * Files.size(archive)))
-                    .replace("{{sha256}}", Token.digest(archive));
+        return installing("join.sh", archive)
+                .replace(
+                        "{{urls}}",
+                        token.doors().stream()
+                                .map(door -> "'" + url(token, door) + "/agent'")
+                                .collect(Collectors.joining(" ")))
+                .replace("{{bytes}}", Long.toString(2 * Files.size(archive)));
+    }
+
+    /** Fills an empty file with a script that has the token, and with the archive that it installs. */
+    void writeBootstrap(Path archive, Path file) throws IOException {
+        String script =
+                installing("bootstrap.sh", archive)
+                        .replace("{{bytes}}", Long.toString(Files.size(archive)))
+                        .replace("{{until}}", until)
+                        .replace("{{token}}", token)
+                        .replace("{{invitation}}", OneLine.of(invitation));
+        try (OutputStream out = Files.newOutputStream(file)) {
+            out.write(script.getBytes(StandardCharsets.UTF_8));
+            Files.copy(archive, out);
+        }
+    }
+
+    /** A script that obtains the archive, and then the one that installs it. */
+    private static String installing(String obtains, Path archive) throws IOException {
+        return (resource(obtains) + resource("install.sh"))
+                .replace("{{sha256}}", Token.digest(archive));
+    }
+
+    private static String resource(String name) throws IOException {
+        try (InputStream in = Objects.requireNonNull(JoinLine.class.getResourceAsStream(name))) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 

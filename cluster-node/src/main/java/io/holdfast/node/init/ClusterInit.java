@@ -132,7 +132,7 @@ public final class ClusterInit {
                         plan.sites().stream().collect(Collectors.toMap(site -> site, plan::nodes)),
                         "raft:" + lineage,
                         ClusterPlan.catalogName(Site.LOCAL),
-                        "none",
+                        Mbr.METHODS_ON_NODES,
                         new Epoch(1, Site.LOCAL),
                         lineage,
                         Chunking.DEFAULT);

@@ -25,6 +25,11 @@ public final class AgentWords {
     /** Most bytes or files: sums of some thousand of them are still numbers. */
     static final long MAX_COUNT = 1L << 50;
 
+    /** The record keeps these two with each job. */
+    private static final int MAX_METHODS_CHARS = 150;
+
+    private static final int MAX_VERSION_CHARS = 20;
+
     /** As many as an agent tells of. */
     private static final int MAX_MOUNTED = 200;
 
@@ -101,6 +106,8 @@ public final class AgentWords {
                 .setFilesUnchanged(count(outcome.getFilesUnchanged()))
                 .setLeftOut(count(outcome.getLeftOut()))
                 .setWarnings(count(outcome.getWarnings()))
+                .setMethods(OneLine.of(outcome.getMethods(), MAX_METHODS_CHARS))
+                .setAgentVersion(OneLine.of(outcome.getAgentVersion(), MAX_VERSION_CHARS))
                 .build();
     }
 

@@ -334,6 +334,10 @@ final class JobEnds {
                     .ifPresent(tag -> more.put(TagRule.FIELD, tag));
             more.put("warnings", Long.toString(outcome.getWarnings()));
             more.putAll(kept(job, Shrinkage.fields(shrunk, outcome)));
+            if (!outcome.getMethods().isEmpty()) {
+                more.put(CatalogRecord.METHODS, outcome.getMethods());
+                more.put(CatalogRecord.AGENT, outcome.getAgentVersion());
+            }
             if (outcome.getAfterFailed()) {
                 more.put(JobRecord.AFTER_FAILED, "true");
             }

@@ -7,6 +7,7 @@ import io.holdfast.agent.proto.v1.CancelRequest;
 import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.agent.proto.v1.JobEvent;
 import io.holdfast.agent.proto.v1.JobOrder;
+import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.TicketBody;
@@ -33,6 +34,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -80,7 +82,21 @@ public final class JobRunner implements AutoCloseable {
     private final Map<UUID, Semaphore> parts = new ConcurrentHashMap<>();
 
     private volatile BooleanSupplier commands = () -> true;
+    private volatile Preparation preparation = (_, _) -> {};
     private volatile boolean working;
+
+    /** What is done with a job's agent before it is given the order. */
+    public interface Preparation {
+        /**
+         * Does it; may be repeated.
+         *
+         * @param log takes lines for the job's log
+         * @throws RemoteException when it is to be tried again
+         * @throws ApiException when the job cannot run
+         */
+        void prepare(JobRecord job, Consumer<LogLine> log)
+                throws RemoteException, InterruptedException;
+    }
 
     /** Who follows one job. */
     private static final class Follower {
@@ -89,9 +105,10 @@ public final class JobRunner implements AutoCloseable {
         /** Taken by whoever ends the job: the agent's outcome, or this node without it. */
         final AtomicBoolean ends = new AtomicBoolean();
 
-        // These three are of its own thread.
+        // These four are of its own thread.
         boolean hasSlot;
         boolean hasBegun;
+        boolean isPrepared;
         long silentSince;
 
         volatile @Nullable Thread thread;
@@ -281,6 +298,11 @@ public final class JobRunner implements AutoCloseable {
         stuck.add(id);
     }
 
+    /** What brings an agent the methods of a job; set before anything begins. */
+    public void preparesWith(Preparation methods) {
+        preparation = methods;
+    }
+
     /** Agents are commanded only while this holds: a process that stood still may have lost it. */
     public void commandsWhile(BooleanSupplier mayCommand) {
         commands = mayCommand;
@@ -301,6 +323,13 @@ public final class JobRunner implements AutoCloseable {
                 if (!follower.hasSlot) {
                     takeSlot(record.get(), follower);
                     continue; // it may have ended meanwhile
+                }
+                if (!follower.isPrepared) {
+                    long from = System.nanoTime();
+                    preparation.prepare(record.get(), line -> journal.line(id, line));
+                    follower.silentSince += System.nanoTime() - from;
+                    follower.isPrepared = true;
+                    continue; // the same
                 }
                 Outcome outcome = order(record.get(), follower);
                 if (follower.ends.compareAndSet(false, true)) {

@@ -73,10 +73,12 @@ public final class OldNodes {
                     FOUR_EYES,
                     GROUP_RESTORE,
                     INVITATION,
+                    METHOD,
                     OWNER,
                     OWNER_NOTE,
                     PORTAL,
                     SIGN_ON,
+                    VENDOR,
                     VERDICT ->
                     Optional.of(SECOND);
             case CLIENT ->

@@ -605,6 +605,8 @@ final class NodeServer implements AutoCloseable {
                 HistoryService.of(
                         site, log::state, peers, status::stores, protector, agents::facts, clock));
         parts.add(new JobSearch(log::state, api, journal, protector, clock));
+        NodeMethods methods = new NodeMethods(config, mbrFile, watch, nodes);
+        parts.add(own(methods.start(log, peers, jobs, controller.tempo())));
         Registrar registrar = Registrar.of(log, api.serving());
         NodeApi whole = Apis.of(parts.toArray());
         FourEyes eyes = new FourEyes(config.node(), whole, registrar, revocations, audit, clock);

@@ -1,5 +1,6 @@
 package io.holdfast.node.service;
 
+import io.holdfast.agent.push.Attested;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
@@ -142,6 +143,7 @@ public final class Harm {
         kinds.put("Locked, and nobody can take that back", Forecast.locked(before, after));
         kinds.put("People may no longer be told by alert", changed(Resource.Type.ALERT));
         kinds.put("Backups may no longer be opened with key", changed(Resource.Type.DOMAIN_KEY));
+        kinds.put("Other programs may run as root on clients, by", signed());
         List<String> lines = new ArrayList<>();
         kinds.forEach((what, names) -> {
             if (!names.isEmpty()) {
@@ -249,6 +251,26 @@ public final class Harm {
                     }
                     return longest;
                 });
+    }
+
+    /** The vendors and methods of which something else is said. The same statement may be signed again. */
+    private List<String> signed() {
+        return Stream.of(Resource.Type.VENDOR, Resource.Type.METHOD)
+                .flatMap(type -> after.state().resources(type).stream())
+                .map(VersionedResource::resource)
+                .filter(now ->
+                        before.state()
+                                .resource(now.id())
+                                .filter(was -> says(was.resource(), now))
+                                .isEmpty())
+                .map(now -> now.type().word() + " " + now.name())
+                .toList();
+    }
+
+    private static boolean says(Resource was, Resource now) {
+        return was.equals(now)
+                || was.type() == now.type()
+                        && Attested.of(was).statement().equals(Attested.of(now).statement());
     }
 
     private List<String> changed(Resource.Type type) {

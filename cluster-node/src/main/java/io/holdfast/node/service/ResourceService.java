@@ -2,6 +2,7 @@ package io.holdfast.node.service;
 
 import com.google.common.collect.MapMaker;
 import io.holdfast.agent.files.FileScanner;
+import io.holdfast.agent.push.Attested;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.ForecastView;
@@ -139,6 +140,10 @@ final class ResourceService {
             requireNoGroupRestore(resource);
             if (resource.type() == Resource.Type.SIGN_ON) {
                 var _ = SignOn.of(resource.info());
+            }
+            if (resource.type() == Resource.Type.METHOD
+                    || resource.type() == Resource.Type.VENDOR) {
+                var _ = Attested.of(resource);
             }
             if (resource.type() == Resource.Type.INVITATION) {
                 var _ = Invitation.of(resource);

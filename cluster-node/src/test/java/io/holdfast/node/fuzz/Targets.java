@@ -144,6 +144,7 @@ final class Targets {
         all.files();
         all.store();
         all.targets.addAll(SettingsTargets.all(temp));
+        PackageTargets.addTo(all.targets, temp);
         return all.targets;
     }
 

@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.MethodHost;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobMonitor;
@@ -43,6 +44,19 @@ public final class VolumeMethod implements Method {
         this.plain = plain;
         this.files = files;
         this.home = home;
+    }
+
+    /** The method {@code files}, as an agent makes the class of a package. */
+    public VolumeMethod(MethodHost host) {
+        FilesMethod own =
+                new FilesMethod(
+                        host.version(),
+                        host.dataDir().resolve("cache"),
+                        host.workers(),
+                        host.clock());
+        this.plain = own;
+        this.files = own;
+        this.home = host.dataDir();
     }
 
     /** Undoes, in the background, what an agent that was killed has left of its volumes. */

@@ -8,31 +8,59 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** The methods that an agent has. Finds the one that an identifier names, and checks its parameters. Immutable. */
+/** The methods that an agent has. Finds the one that an identifier names, and checks its parameters. A method that was pushed takes the place of the one of its name that is built in. Thread-safe. */
 public final class Methods {
     private final Method usual;
-    private final Map<String, Method> byName = new LinkedHashMap<>();
+    private final Map<String, Method> builtIn = new LinkedHashMap<>();
+    private volatile Map<String, Method> byName = builtIn;
 
     /**
-     * Gathers methods.
+     * Gathers the methods that are built in.
      *
      * @param usual serves the identifiers that name no method
      * @throws IllegalArgumentException when a method's name is taken: by another method, or by a parameter of the usual one
      */
     public Methods(Method usual, List<Method> others) {
         this.usual = usual;
-        byName.put(usual.name(), usual);
+        builtIn.put(usual.name(), usual);
         for (Method other : others) {
-            String name = other.name();
-            if (byName.put(name, other) != null
-                    || usual.sourceParameters().words().contains(name)
-                    || usual.targetParameters().words().contains(name)) {
-                throw new IllegalArgumentException("the name of method '" + name + "' is taken");
+            requireFree(other.name());
+            if (builtIn.put(other.name(), other) != null) {
+                throw taken(other.name());
             }
         }
     }
 
-    /** Every method, the usual one first. */
+    /** Refuses a name that is a parameter of the usual method. @throws IllegalArgumentException then */
+    public void requireFree(String name) {
+        if (usual.sourceParameters().words().contains(name)
+                || usual.targetParameters().words().contains(name)) {
+            throw taken(name);
+        }
+    }
+
+    private static IllegalArgumentException taken(String name) {
+        return new IllegalArgumentException("the name of method '" + name + "' is taken");
+    }
+
+    /** From now on these are all the methods that were pushed. Jobs that have begun keep theirs. */
+    public void pushed(List<Method> pushed) {
+        Map<String, Method> next = new LinkedHashMap<>(builtIn);
+        pushed.forEach(method -> next.put(method.name(), method));
+        byName = next;
+    }
+
+    /** The method of a name that is built in, whether it serves or not. */
+    public Optional<Method> builtIn(String name) {
+        return Optional.ofNullable(builtIn.get(name));
+    }
+
+    /** The method of a name that serves. */
+    public Optional<Method> named(String name) {
+        return Optional.ofNullable(byName.get(name));
+    }
+
+    /** Every method that serves, the usual one first. */
     public List<Method> all() {
         return List.copyOf(byName.values());
     }
@@ -56,7 +84,7 @@ public final class Methods {
 
     private Method checked(Identifier identifier, Function<Method, Parameters> side) {
         Optional<Method> named = firstWord(identifier).map(byName::get);
-        Method method = named.orElse(usual);
+        Method method = named.orElse(byName.getOrDefault(usual.name(), usual));
         Parameters known = side.apply(method);
         for (int i = named.isPresent() ? 1 : 0; i < identifier.params().size(); i++) {
             Identifier.Param param = identifier.params().get(i);
@@ -75,7 +103,7 @@ public final class Methods {
             }
             throw Errors.refused(
                     "Refused " + identifier + ": " + why,
-                    "Correct the identifier, or install an agent that knows '" + name + "'");
+                    "Correct the identifier, or add a package that knows '" + name + "'");
         }
         return method;
     }

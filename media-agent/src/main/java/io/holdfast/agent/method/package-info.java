@@ -1,7 +1,7 @@
 /**
  * The seam where a kind of data plugs into the agent: files today, databases and devices later.
  *
- * <p>To add a kind, implement {@link io.holdfast.agent.method.Method}, and give it to the agent's service. The agent
+ * <p>To add a kind, implement {@link io.holdfast.agent.method.Method}, and give it to the agent's service, or put it into a package (see {@code push}). The agent
  * checks who orders, opens the session at the storage, limits the bandwidth, runs the hooks and keeps the outcome. The
  * method only reads its source into a {@link io.holdfast.agent.piece.PieceWriter}, or fills its target from a
  * {@link io.holdfast.agent.piece.PieceReader}.

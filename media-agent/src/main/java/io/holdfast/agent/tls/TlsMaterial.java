@@ -113,6 +113,11 @@ public final class TlsMaterial {
         return chain;
     }
 
+    /** The folder that it was loaded from; empty for material from memory. */
+    public Optional<Path> folder() {
+        return folder;
+    }
+
     /** Own private key. */
     public PrivateKey key() {
         return key;
@@ -196,7 +201,7 @@ public final class TlsMaterial {
     }
 
     /** What decides about expiry. */
-    InstantSource clock() {
+    public InstantSource clock() {
         return clock;
     }
 

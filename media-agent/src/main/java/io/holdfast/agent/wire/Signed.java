@@ -22,7 +22,7 @@ import java.util.List;
  * @param signature DER
  * @param chain X.509 in DER: the signer's, then its issuers'; without the root
  */
-record Signed(ByteString signature, List<ByteString> chain) {
+public record Signed(ByteString signature, List<ByteString> chain) {
     private static final String ALGORITHM = "SHA256withECDSA";
     private static final int MAX_CHAIN = 4;
 
@@ -31,7 +31,7 @@ record Signed(ByteString signature, List<ByteString> chain) {
      *
      * @param purpose what such bytes are, so that they cannot be taken for others
      */
-    static Signed sign(String purpose, ByteString bytes, TlsMaterial signer) {
+    public static Signed sign(String purpose, ByteString bytes, TlsMaterial signer) {
         try {
             Signature signature = Signature.getInstance(ALGORITHM);
             signature.initSign(signer.key());
@@ -58,7 +58,7 @@ record Signed(ByteString signature, List<ByteString> chain) {
      * @param judge knows whom its cluster trusts now
      * @throws GeneralSecurityException when nobody of this cluster has, or they are others
      */
-    PeerIdentity verify(String purpose, ByteString bytes, TlsMaterial judge)
+    public PeerIdentity verify(String purpose, ByteString bytes, TlsMaterial judge)
             throws GeneralSecurityException {
         if (chain.isEmpty() || chain.size() > MAX_CHAIN) {
             throw new CertificateException("it shows " + chain.size() + " certificates");
@@ -73,7 +73,8 @@ record Signed(ByteString signature, List<ByteString> chain) {
                                     new ByteArrayInputStream(certificate.toByteArray())));
         }
         PeerIdentity signer = judge.judge(certificates);
-        // All that operators sign here are grants, for one client or for a group.
+        // Operators sign grants here, for one client or a group; and statements, for which the
+        // caller asks more.
         if (signer.role().equals(PeerIdentity.OPERATOR)
                 && !CertifiedRights.of(certificates.getFirst()).maySomewhere(Permission.RESTORE)) {
             throw new CertificateException(signer + " has signed it, who may restore nothing");

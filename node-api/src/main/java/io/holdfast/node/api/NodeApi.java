@@ -23,5 +23,6 @@ public interface NodeApi
                 AuditApi,
                 HistoryApi,
                 JobSearchApi,
+                MethodApi,
                 OwnerApi,
                 PeopleApi {}

@@ -1,0 +1,54 @@
+package io.holdfast.node.rest;
+
+import io.holdfast.node.api.MethodApi;
+import io.holdfast.node.api.NodeApi;
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.annotation.Body;
+import io.micronaut.http.annotation.Controller;
+import io.micronaut.http.annotation.Get;
+import io.micronaut.http.annotation.Post;
+import io.micronaut.http.annotation.QueryValue;
+import io.micronaut.scheduling.TaskExecutors;
+import io.micronaut.scheduling.annotation.ExecuteOn;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The method repository: this node's packages, and pushes to the agents of its site. */
+@Controller("/api/v1/methods")
+@ExecuteOn(TaskExecutors.BLOCKING)
+class MethodsController {
+    private final NodeApi api;
+
+    MethodsController(NodeApi api) {
+        this.api = api;
+    }
+
+    /** The packages that this node has, and which version of a method it has seen at each agent. */
+    @Get
+    MethodApi.Repository methods(HttpRequest<?> request, @QueryValue @Nullable String name) {
+        return Calls.as(request, () -> api.methods(name));
+    }
+
+    /** A part of a package. */
+    @NodesToo("fetches the packages that it lacks")
+    @Get("/packages/{sha256}")
+    MethodApi.Part packagePart(
+            HttpRequest<?> request, String sha256, @QueryValue(defaultValue = "0") long offset) {
+        return Calls.as(request, () -> api.packagePart(new MethodApi.PartAt(sha256, offset)));
+    }
+
+    /** Gives this node the next part of a package. */
+    @Post("/packages")
+    MethodApi.Received uploadPackage(HttpRequest<?> request, @Body MethodApi.Part body) {
+        Calls.required("sha256", body.sha256());
+        Calls.required("content", body.content());
+        return Calls.as(request, () -> api.uploadPackage(body));
+    }
+
+    /** Asks a client's agent at this node's site for its methods, and pushes what it lacks. */
+    @Post("/pushes")
+    List<MethodApi.Check> pushMethods(HttpRequest<?> request, @Body MethodApi.Push body) {
+        Calls.required("client", body.client());
+        return Calls.as(request, () -> api.pushMethods(body));
+    }
+}

@@ -1,0 +1,55 @@
+package io.holdfast.node.server;
+
+import io.holdfast.node.api.MethodApi;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.methods.MethodService;
+import io.holdfast.node.record.ClusterLog;
+import io.holdfast.node.record.MbrFile;
+import io.holdfast.node.record.Peers;
+import io.holdfast.node.record.Tempo;
+import io.holdfast.node.site.PeerWatch;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Site;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** The cluster around a running node, for its method repository. */
+record NodeMethods(
+        NodeConfig config, MbrFile mbr, PeerWatch watch, Function<Endpoint, NodeApi> nodes)
+        implements MethodService.Fellows {
+
+    /** The node's service, running, and asked before each job. */
+    MethodService start(ClusterLog log, Peers peers, JobRunner jobs, Tempo tempo) {
+        MethodService service =
+                new MethodService(
+                        config, mbr.current(), log::state, peers, this, InstantSource.system());
+        jobs.preparesWith(service);
+        service.start(tempo);
+        return service;
+    }
+
+    /** The nodes of a site that answer. */
+    private Stream<NodeAddress> at(Site site) {
+        return watch.all().stream()
+                .filter(PeerWatch.Seen::reachable)
+                .map(PeerWatch.Seen::node)
+                .filter(mbr.current().nodes(site)::contains);
+    }
+
+    @Override
+    public List<MethodApi> others() {
+        return Stream.concat(at(config.site()), at(config.site().peer()))
+                .<MethodApi>map(node -> nodes.apply(Endpoint.of(node.host(), node.restPort())))
+                .toList();
+    }
+
+    @Override
+    public boolean isFirstOfSite() {
+        return at(config.site()).noneMatch(node -> node.id().compareTo(config.node()) < 0);
+    }
+}

@@ -1,0 +1,54 @@
+package io.holdfast.node.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.holdfast.agent.push.Attested;
+import io.holdfast.agent.push.Trust;
+import io.holdfast.agent.push.VendorKeys;
+import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.rest.TestPki;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.Command;
+import io.holdfast.replication.state.Entry;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** What is said of vendors and methods, on its way into the record. */
+class StatementHarmTest {
+    private final TlsMaterial ada = new TestPki(UUID.randomUUID()).of("operator", "ada");
+    private final Trust trust = new Trust("acme", 1, List.of(VendorKeys.generate().getPublic()));
+
+    private ResourceView signed(Trust statement) {
+        return ResourceView.of(Attested.sign(statement, ada).toResource(), Command.ANY_VERSION);
+    }
+
+    private static List<String> harm(ClusterState state, ResourceView put) {
+        return Harm.of(state, new Requests.Changes(List.of(put), List.of())).lines();
+    }
+
+    @Test
+    void newsNeedASecondPersonAndANewSignatureDoesNot() {
+        ClusterState before = TestCluster.create().state();
+        Command put = new Command.PutResource(signed(trust).toResource(), Command.NEW);
+        ClusterState after =
+                before.apply(new Entry(UUID.randomUUID(), before.epoch(), 1, put), 1 << 20).state();
+
+        assertThat(harm(before, signed(trust)))
+                .singleElement()
+                .asString()
+                .contains("as root", "vendor acme");
+        assertThat(harm(after, signed(trust))).isEmpty();
+        assertThat(harm(after, signed(new Trust("acme", 2, List.of())))).hasSize(1);
+    }
+
+    @Test
+    void whoApprovesIsShownWhatIsSigned() {
+        assertThatThrownBy(() -> ResourceService.checked(signed(trust).with("says", "not trusted")))
+                .hasMessageContaining("the fields of its statement");
+    }
+}

@@ -1,0 +1,84 @@
+package io.holdfast.agent.push;
+
+import io.holdfast.agent.MethodHost;
+import io.holdfast.agent.method.Method;
+import io.holdfast.standard.Release;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The class loader of one package. It looks into the package's jars first, so that a package may bring its own libraries,
+ * or a newer {@code files}. What a method and its agent hand each other comes from the agent.
+ */
+final class MethodLoader extends URLClassLoader {
+    private static final Pattern SHARED =
+            Pattern.compile(
+                    "(java|javax|org\\.slf4j|io\\.grpc|com\\.google\\.protobuf|io\\.holdfast(?!\\.agent\\.files\\.))\\..*");
+
+    static {
+        registerAsParallelCapable();
+    }
+
+    private MethodLoader(String name, URL[] jars) {
+        super(name, jars, MethodLoader.class.getClassLoader());
+    }
+
+    /** Makes the method of a package. @throws IllegalArgumentException saying why it cannot serve */
+    static Method load(Installed.Unpacked one, Manifest.JavaClass code, MethodHost host) {
+        Manifest manifest = one.manifest();
+        if (code.agent().major() != Release.CURRENT.major()
+                || code.agent().minor() != Release.CURRENT.minor()) {
+            throw new IllegalArgumentException(
+                    "it is made for agent " + code.agent() + ", and this is " + Release.CURRENT);
+        }
+        try (Stream<Path> files = Files.walk(one.folder())) {
+            List<URL> jars = new ArrayList<>();
+            for (Path jar : files.filter(f -> f.toString().endsWith(".jar")).sorted().toList()) {
+                jars.add(jar.toUri().toURL());
+            }
+            MethodLoader loader = new MethodLoader(manifest.title(), jars.toArray(URL[]::new));
+            Class<? extends Method> type =
+                    loader.loadClass(code.className()).asSubclass(Method.class);
+            if (!loader.equals(type.getClassLoader())) {
+                throw new ClassNotFoundException(code.className() + " is in none of its jars");
+            }
+            String version = manifest.version().toString();
+            Method method =
+                    type.getConstructor(MethodHost.class)
+                            .newInstance(
+                                    new MethodHost(
+                                            version, host.dataDir(), host.workers(), host.clock()));
+            if (!method.name().equals(manifest.name()) || !method.version().equals(version)) {
+                throw new InstantiationException(
+                        "it calls itself " + method.name() + " " + method.version());
+            }
+            return method;
+        } catch (IOException | ReflectiveOperationException | LinkageError | RuntimeException e) {
+            throw new IllegalArgumentException(
+                    "its class cannot be loaded: " + Objects.requireNonNullElse(e.getCause(), e),
+                    e);
+        }
+    }
+
+    @Override
+    protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+        synchronized (getClassLoadingLock(name)) {
+            Class<?> known = findLoadedClass(name);
+            if (known != null) {
+                return known;
+            }
+            return SHARED.matcher(name).matches()
+                            || findResource(name.replace('.', '/') + ".class") == null
+                    ? super.loadClass(name, resolve)
+                    : findClass(name);
+        }
+    }
+}

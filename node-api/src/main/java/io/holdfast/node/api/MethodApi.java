@@ -1,0 +1,78 @@
+package io.holdfast.node.api;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The method repository: the part of {@link NodeApi} about packages, and about the agents that have them. Each node answers
+ * for itself and for the agents of its site; nothing is sent on. What administrators have signed about packages is in the
+ * resources of the types {@code method} and {@code vendor}.
+ */
+public interface MethodApi {
+    /**
+     * The packages that this node has, and what it has seen of the agents.
+     *
+     * @param name the method whose checks are wanted; null for those of all methods that have a problem
+     */
+    @Route("GET /methods?name")
+    Repository methods(@Nullable String name);
+
+    /** A part of a package, from an offset on. */
+    @Route("GET /methods/packages/{sha256}?offset")
+    Part packagePart(PartAt place);
+
+    /** Gives this node the next part of a package. It hands the package to nobody before a statement names it. */
+    @Route("POST /methods/packages")
+    Received uploadPackage(Part part);
+
+    /** Asks a client's agent at this node's site for its methods now, and pushes what it lacks. */
+    @Route(value = "POST /methods/pushes", patience = Route.Patience.MOVE)
+    List<Check> pushMethods(Push push);
+
+    /**
+     * One node's copy of the repository.
+     *
+     * @param location as the MBR names it
+     * @param packages the digests of those that the record names and this node has
+     */
+    record Repository(String node, String location, List<String> packages, List<Check> checks) {}
+
+    /**
+     * What came of asking one agent for one method.
+     *
+     * @param client its name
+     * @param version that it has now; null when it has none, or did not say
+     * @param problem why it does not have what is meant for it
+     * @param steps of the protocol, for people; only in the answer to a push
+     */
+    record Check(
+            String client,
+            String site,
+            String method,
+            @Nullable String version,
+            @Nullable String problem,
+            Moment at,
+            List<String> steps) {}
+
+    /** A place in a package. */
+    record PartAt(String sha256, long offset) {}
+
+    /**
+     * At most 512 KiB of a package.
+     *
+     * @param bytes of the whole package
+     * @param content in base64
+     */
+    record Part(String sha256, long bytes, long offset, String content) {}
+
+    /** How many bytes of a package a node has: the next part begins there. With all, it is durable. */
+    record Received(long bytes) {}
+
+    /**
+     * Whose agent is asked.
+     *
+     * @param client name or id
+     * @param name one method; null for all that the client needs or has
+     */
+    record Push(String client, @Nullable String name) {}
+}
