@@ -6,7 +6,7 @@
 @param Visit visit
 @param ClientPage model
 !{var client = model.client(); var name = client.name(); var here = Links.client(name); var setUp = ClientResource.of(model.resource()); var plan = model.plan();}
-!{var points = model.points().value(); var days = model.history().days(); boolean restores = visit.rights().may(Permission.RESTORE, model.resource());}
+!{var list = model.points().value(); var points = list == null ? null : list.pieces(); var days = model.history().days(); boolean restores = visit.rights().may(Permission.RESTORE, model.resource());}
 !{var sentence = Recoverability.of(client, visit.now().atZone(java.time.ZoneId.systemDefault())).parts();}
 @template.kit.page(visit = visit, title = name, content = @`
 <div class="head" id="head" data-live>
@@ -39,10 +39,11 @@
   <section class="block" aria-labelledby="points">
     <header><h2 id="points">Points</h2>
       @if(points != null && points.size() > model.shown())<a href="${model.query().with("until", points.getLast().backupTime().micros())}">Older points</a>@endif</header>
+    @if(list != null)@template.kit.silent(list.silent())@endif
     @if(points == null)
       @template.kit.error(model.points().error())
     @elseif(points.isEmpty())
-      <p class="soft">None. Each backup makes one, once the agent answers.</p>
+      <p class="soft">@if(list.silent().isEmpty())None. Each backup makes one, once the agent answers.@else None is known while that lasts.@endif</p>
     @else
       <table>
         <thead><tr><th>Backed up</th><th class="p3">Kind</th><th class="num p2">Size</th><th>Where</th><th class="p2">Kept until</th><th><span class="sr">Actions</span></th></tr></thead>

@@ -6,6 +6,7 @@
 @template.kit.page(visit = visit, title = "Restore", content = @`
   !{var piece = model.piece();}
   @template.restore.head(visit, piece.clientName() + ", as it was on " + Words.date(piece.backupTime()), java.util.List.of("/restore"))
+  @template.kit.silent(model.silent())
   @if(!BrowseStep.isWhole(piece))
     <div class="notice warn gap">@template.kit.i("warn")<div><b>This backup is incomplete.</b> ${piece.lacks().isEmpty() ? "It has only " + String.join(", ", piece.sources()) : "It lacks much of " + String.join(", ", piece.lacks())}.</div></div>
   @elseif(!model.backups().isEmpty() && !BrowseStep.isWhole(model.backups().getFirst()))

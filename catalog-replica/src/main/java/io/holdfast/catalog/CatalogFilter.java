@@ -1,5 +1,6 @@
 package io.holdfast.catalog;
 
+import io.holdfast.standard.CatalogRecord;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -62,6 +63,15 @@ public record CatalogFilter(
     public CatalogFilter ofOrigin(String catalog) {
         return new CatalogFilter(
                 client, dataPiece, fromMicros, toMicros, Optional.of(catalog), includeForgotten);
+    }
+
+    /** Whether a row without a tombstone would be listed. */
+    public boolean passes(CatalogRecord row) {
+        return client.map(row.client()::equals).orElse(true)
+                && dataPiece.map(row.dataPiece()::equals).orElse(true)
+                && originCatalog.map(row.originCatalog()::equals).orElse(true)
+                && row.backupTimeMicros() >= fromMicros.orElse(Long.MIN_VALUE)
+                && (toMicros.isEmpty() || row.backupTimeMicros() < toMicros.getAsLong());
     }
 
     /** The same, with forgotten pieces. */

@@ -141,6 +141,7 @@ final class Rules {
         scoped(VIEW, "clients", r -> r.only(r.api().clients(), ClientView::id));
         scoped(VIEW, "piece", UUID.class, (r, id) -> r.forPiece(id).piece(id));
         scoped(VIEW, "pieces", Requests.PieceFilter.class, Shown::pieces);
+        scoped(VIEW, "listPieces", Requests.PieceFilter.class, Shown::listPieces);
         judged(VIEW, "jobs", Requests.JobFilter.class, Shown::jobs);
         judged(VIEW, "job", UUID.class, (r, id) -> Shown.job(r, r.api().job(id)));
         judged(VIEW, "cancelJob", UUID.class, Rules::cancel);

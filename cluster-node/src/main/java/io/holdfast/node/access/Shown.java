@@ -1,6 +1,7 @@
 package io.holdfast.node.access;
 
 import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.NodeApi;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -178,13 +180,31 @@ final class Shown {
         if (filter.client() != null) {
             return reach.forClient(filter.client()).pieces(filter);
         }
-        return reach.clients().stream()
-                .flatMap(c ->
-                        reach
-                                .api()
-                                .pieces(with(filter, Map.of("client", c.id().toString())))
-                                .stream())
-                .sorted(
+        return newest(
+                ofEachClient(reach, filter).flatMap(own -> reach.api().pieces(own).stream()),
+                filter);
+    }
+
+    static CatalogApi.PieceList listPieces(Reach reach, Requests.PieceFilter filter) {
+        if (filter.client() != null) {
+            return reach.forClient(filter.client()).listPieces(filter);
+        }
+        List<CatalogApi.PieceList> lists =
+                ofEachClient(reach, filter).map(reach.api()::listPieces).toList();
+        Map<String, CatalogApi.Silent> silent = new TreeMap<>();
+        lists.forEach(list -> list.silent().forEach(one -> silent.put(one.catalog(), one)));
+        return new CatalogApi.PieceList(
+                newest(lists.stream().flatMap(list -> list.pieces().stream()), filter),
+                List.copyOf(silent.values()));
+    }
+
+    private static Stream<Requests.PieceFilter> ofEachClient(
+            Reach reach, Requests.PieceFilter filter) {
+        return reach.clients().stream().map(c -> with(filter, Map.of("client", c.id().toString())));
+    }
+
+    private static List<PieceView> newest(Stream<PieceView> pieces, Requests.PieceFilter filter) {
+        return pieces.sorted(
                         Comparator.comparingLong((PieceView p) -> p.backupTime().micros())
                                 .thenComparing(PieceView::piece)
                                 .reversed())

@@ -233,6 +233,12 @@ final class ApplyCommand extends ApiCommand {
         if (change.kind() == Kind.ALERT && change.verb() != Verb.REMOVE) {
             return AlertCommand.toDo(change.resource());
         }
+        if (change.kind() == Kind.CATALOG
+                && change.verb() == Verb.CHANGE
+                && change.fields().stream().anyMatch(f -> f.key().equals("address"))) {
+            return List.of(
+                    "A new database there is filled from DR's. Without DR it gets only what the record remembers; for the rest: holdfast catalog rebuild --help");
+        }
         if (change.kind() != Kind.CLIENT || change.verb() != Verb.CHANGE) {
             return List.of();
         }
@@ -240,7 +246,12 @@ final class ApplyCommand extends ApiCommand {
         List<String> lines = new ArrayList<>();
         for (RecordPlan.Difference field : change.fields()) {
             boolean atDr = field.key().equals("drAddress");
-            if (atDr && field.after().isEmpty()) {
+            if (field.key().equals("catalog")) {
+                lines.add(
+                        "The new backups of "
+                                + name
+                                + " are listed there. Those that it has stay in their catalog until they expire, and can be restored as before.");
+            } else if (atDr && field.after().isEmpty()) {
                 lines.add("Client " + name + " has no DR address: in DR mode it is SUSPENDED.");
             } else if (atDr && field.before().isEmpty()) {
                 lines.add(

@@ -126,6 +126,11 @@ final class ClusterClient implements AutoCloseable {
         return new ClusterClient(context, tls, notes);
     }
 
+    /** Tells the person something beside the result. */
+    void note(String line) {
+        notes.accept(line);
+    }
+
     OperatorContext context() {
         return context;
     }

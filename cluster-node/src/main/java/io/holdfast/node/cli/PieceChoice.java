@@ -185,7 +185,9 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
         String path = pathOf(meant);
         return PiecePages.of(
                         client.toString(),
-                        filter -> cluster.readNewest(true, api -> api.pieces(filter)))
+                        filter ->
+                                cluster.readNewest(
+                                        true, api -> PiecePages.known(api, filter, cluster::note)))
                 .filter(p -> !GONE.contains(p.state()))
                 .filter(p -> p.sources().stream().anyMatch(source -> mayHave(source, path)))
                 .flatMap(p -> below(p.root(), path).map(b -> new PieceChoice(p, b)).stream())

@@ -1,10 +1,11 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.standard.ClientResource;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -29,28 +30,20 @@ final class PiecesCommand extends ApiCommand {
 
     @Override
     int run(ClusterClient cluster, Output output) {
-        try {
-            Function<Requests.PieceFilter, List<PieceView>> ask =
-                    filter -> cluster.readNewest(false, api -> api.pieces(filter));
-            show(
-                    limit > Requests.PieceFilter.MOST
-                            ? PiecePages.of(client, ask).limit(limit).toList()
-                            : ask.apply(new Requests.PieceFilter(client, limit)),
-                    output);
-            return ExitCode.DONE;
-        } catch (ApiException e) {
-            if (e.kind() != ApiException.Kind.UNAVAILABLE) {
-                throw e;
-            }
-            List<PieceView> some =
-                    cluster.read(api -> api.pieces(new Requests.PieceFilter(client, limit, true)));
-            if (some.isEmpty()) {
-                throw e;
-            }
-            show(some, output);
-            output.note("This list may lack pieces. " + e.getMessage());
-            return ExitCode.INCOMPLETE;
+        Set<String> silent = new LinkedHashSet<>();
+        Function<Requests.PieceFilter, List<PieceView>> ask =
+                filter ->
+                        cluster.readNewest(
+                                false, api -> PiecePages.known(api, filter, silent::add));
+        List<PieceView> pieces =
+                limit > Requests.PieceFilter.MOST
+                        ? PiecePages.of(client, ask).limit(limit).toList()
+                        : ask.apply(new Requests.PieceFilter(client, limit));
+        if (silent.isEmpty() || !pieces.isEmpty() || output.isJson()) {
+            show(pieces, output);
         }
+        silent.forEach(who -> output.note("This list may lack pieces. " + who));
+        return silent.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
     }
 
     private void show(List<PieceView> pieces, Output output) {

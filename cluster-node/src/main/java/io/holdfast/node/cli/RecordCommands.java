@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -69,7 +70,11 @@ final class RecordCommands {
     /** Catalogs. */
     @Command(
             name = "catalog",
-            subcommands = {RecoveryCommands.Rebuild.class, RecoveryCommands.Move.class},
+            subcommands = {
+                CatalogCommand.Listing.class,
+                RecoveryCommands.Rebuild.class,
+                RecoveryCommands.Move.class
+            },
             footer = {"", "Example: holdfast catalog list"})
     static final class Catalogs {}
 
@@ -114,6 +119,7 @@ final class RecordCommands {
     private abstract static class Verb extends ApiCommand {
         final Kind kind;
         final AlertCommand.Secret secret = new AlertCommand.Secret();
+        final CatalogCommand.Place place = new CatalogCommand.Place();
 
         Verb(Kind kind) {
             this.kind = kind;
@@ -142,10 +148,24 @@ final class RecordCommands {
         }
 
         final void takeFields(CommandSpec command, boolean isNew) {
-            FieldOptions.add(command, kind, isNew, java.util.Set.of());
+            boolean placed = kind == Kind.CATALOG;
+            FieldOptions.add(
+                    command,
+                    kind,
+                    isNew,
+                    placed ? java.util.Set.of("address") : java.util.Set.of());
+            if (placed) {
+                command.addMixin("place", CommandSpec.forAnnotatedObject(place));
+            }
             if (kind == Kind.ALERT) {
                 command.addMixin("secret", CommandSpec.forAnnotatedObject(secret));
             }
+        }
+
+        final Map<String, String> given(ClusterClient cluster) {
+            Map<String, String> given = FieldOptions.given(spec, kind);
+            place.into(given, cluster);
+            return given;
         }
 
         /** {@code a group}, {@code an alert}. */
@@ -185,15 +205,24 @@ final class RecordCommands {
                 throws IOException {
             RecordPlan.Change change =
                     kind == Kind.ALERT ? secret.into(wished, cluster, output) : wished;
-            Costs.of(cluster, new Requests.Changes(List.of(change.resource()), List.of()))
+            Optional<ResourceView> row =
+                    kind == Kind.CATALOG
+                            ? CatalogCommand.Place.wayToDr(change.resource(), cluster)
+                            : Optional.empty();
+            List<ResourceView> all =
+                    Stream.concat(row.stream(), Stream.of(change.resource())).toList();
+            Costs.of(cluster, new Requests.Changes(all, List.of()))
                     .accept(cluster, confirmation, output);
+            row.ifPresent(first -> cluster.write(api -> api.putResource(first)));
             Saved<ResourceView> saved = cluster.write(api -> api.putResource(change.resource()));
             output.saved(
                     saved,
                     ApplyCommand.line(change)
                             + "\n"
                             + String.join("\n", ApplyCommand.toDo(change)));
-            return ExitCode.DONE;
+            return place.isServed(change.resource().name(), cluster, output)
+                    ? ExitCode.DONE
+                    : ExitCode.INCOMPLETE;
         }
     }
 
@@ -225,8 +254,7 @@ final class RecordCommands {
             }
             RecordPlan.Change change =
                     RecordPlan.change(
-                                    new RecordFile.Entry(
-                                            kind, name, FieldOptions.given(spec, kind), "", 1),
+                                    new RecordFile.Entry(kind, name, given(cluster), "", 1),
                                     Optional.empty(),
                                     Jobs::newId)
                             .orElseThrow();
@@ -259,7 +287,7 @@ final class RecordCommands {
 
         @Override
         int run(ClusterClient cluster, Output output) throws IOException {
-            Map<String, String> given = FieldOptions.given(spec, kind);
+            Map<String, String> given = given(cluster);
             if (given.isEmpty() && !secret.isGiven()) {
                 throw new Problem(
                         ExitCode.USAGE,

@@ -290,12 +290,7 @@ final class NodeConfigReader {
         if (!catalogServer || !top.has("catalog")) {
             return Optional.empty();
         }
-        Optional<String> name =
-                section.value(
-                        "name",
-                        true,
-                        "the name of a catalog resource",
-                        t -> NAME.matcher(t).matches() ? Optional.of(t) : Optional.empty());
+        Optional<String> name = section.text("name", true, "the name of a catalog resource");
         String database =
                 section.value(
                                 "database",

@@ -1,6 +1,8 @@
 package io.holdfast.node.config;
 
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -41,6 +43,22 @@ public final class NodeYaml {
                                         + "\n  database: "
                                         + database
                                         + "\n"));
+    }
+
+    /** The text of a node that has these roles and no catalog, with the role and an embedded catalog at a port. */
+    public static String serving(String yaml, Set<String> roles, String catalog, int port) {
+        String all =
+                NodeConfig.ROLES.stream()
+                        .filter(role ->
+                                roles.contains(role) || role.equals(NodeConfig.CATALOG_SERVER))
+                        .collect(Collectors.joining(", ", "roles: [", "]\n"));
+        String listening =
+                section("roles")
+                        .matcher(yaml.stripTrailing() + "\n")
+                        .replaceFirst(all)
+                        .replaceFirst("(?m)^( +)host:.*\\R", "$0$1catalog: " + port + "\n");
+        return withCatalog(
+                listening + "catalog:\n", new NodeConfig.Catalog(catalog, Optional.empty()));
     }
 
     /** The same text with other devices. */

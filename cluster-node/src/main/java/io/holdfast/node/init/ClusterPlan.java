@@ -50,7 +50,9 @@ public record ClusterPlan(
 
     static final int RAFT = 9871;
     static final int SITE = 9872;
-    static final int CATALOG = 9873;
+
+    /** Where a node serves its catalog. */
+    public static final int CATALOG = 9873;
 
     /** Checks profile, counts and that no host stands twice. */
     public ClusterPlan {
@@ -167,7 +169,7 @@ public record ClusterPlan(
     }
 
     /** Name of the catalog resource that the site serves. */
-    static String catalogName(Site site) {
+    public static String catalogName(Site site) {
         return site == Site.LOCAL ? "main" : "dr-combined";
     }
 

@@ -361,7 +361,8 @@ public final class JobPlanner {
                 job.openedMicros(),
                 expiry,
                 sizeBytes,
-                lookup.catalog(client).name(),
+                // As it was ordered: the client may have moved to another catalog since.
+                pair.output().param("catalog").orElseGet(() -> lookup.catalog(client).name()),
                 optional);
     }
 

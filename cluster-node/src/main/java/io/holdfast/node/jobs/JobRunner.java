@@ -332,6 +332,7 @@ public final class JobRunner implements AutoCloseable {
                     continue; // the same
                 }
                 Outcome outcome = order(record.get(), follower);
+                leaveSlot(follower); // a silent catalog holds up its own clients alone
                 if (follower.ends.compareAndSet(false, true)) {
                     ends.end(record.get(), believed(record.get(), outcome, follower));
                 }

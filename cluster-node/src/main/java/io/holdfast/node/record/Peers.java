@@ -185,7 +185,7 @@ public final class Peers implements AutoCloseable {
                                 "Create its resource again"));
     }
 
-    /** The row of a piece, from whichever catalog has it. @throws ApiException NOT_FOUND */
+    /** The row of a piece, from whichever catalog has it, or whoever stands in for a silent one. @throws ApiException NOT_FOUND */
     public CatalogRow catalogRow(RecordView lookup, UUID piece) throws RemoteException {
         Catalogs<CatalogPiece> asked = Catalogs.piece(this, lookup, piece);
         for (CatalogPiece found : asked.found()) {
@@ -194,7 +194,9 @@ public final class Peers implements AutoCloseable {
             }
         }
         if (!asked.silent().isEmpty()) {
-            throw asked.silent().values().iterator().next();
+            return new AllCatalogs(this, lookup, lookup.state().epoch().site())
+                    .standIn(piece)
+                    .orElseThrow(() -> asked.silent().values().iterator().next());
         }
         throw new ApiException(
                 ApiException.Kind.NOT_FOUND,

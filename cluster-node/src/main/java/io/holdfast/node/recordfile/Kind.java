@@ -88,7 +88,7 @@ public enum Kind {
             Resource.Type.CATALOG,
             "catalogs",
             "Catalogs: who keeps the list of the data pieces.",
-            "second --address 10.10.11.46:9873",
+            "se --node l2",
             Field.required("address", "HOST:PORT", "Where it is served, at local."),
             Field.optional(
                     "combined",

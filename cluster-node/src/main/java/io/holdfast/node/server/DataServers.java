@@ -8,10 +8,7 @@ import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageLimits;
 import io.holdfast.agent.storage.StorageService;
 import io.holdfast.agent.tls.GrpcServerHost;
-import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
-import io.holdfast.catalog.CatalogDatabase;
-import io.holdfast.catalog.CatalogService;
 import io.holdfast.catalog.PieceGate;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.Verifier;
@@ -29,7 +26,6 @@ import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.rehearsal.Rehearsals;
 import io.holdfast.node.site.SiteController;
-import io.holdfast.node.stores.CatalogHome;
 import io.holdfast.node.stores.RecordCopier;
 import io.holdfast.node.stores.StorageMoves;
 import io.holdfast.node.stores.StoreCollectors;
@@ -52,7 +48,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens and serves the chunk store and the catalog of a node that has these roles. */
+/** Opens and serves the chunk store of a node that has one, and tells its catalog what is stored. */
 final class DataServers {
     private static final Logger LOG = LoggerFactory.getLogger(DataServers.class);
 
@@ -215,27 +211,6 @@ final class DataServers {
         events.to(copier);
         copier.start();
         return copier::facts;
-    }
-
-    CatalogDatabase serveCatalog(
-            TlsMaterial tls,
-            EpochGuard guard,
-            UUID cluster,
-            PieceGate gate,
-            Alarms alarms,
-            Consumer<String> fatal)
-            throws IOException {
-
-        CatalogDatabase database = own(CatalogHome.open(config));
-        database.onBroken(why -> fatal.accept("The catalog must be opened again: " + why));
-        own(
-                GrpcServerHost.builder(tls)
-                        .listen(address(config.listen().catalog().orElseThrow()))
-                        .service(
-                                new CatalogService(database, cluster, guard, gate, alarms),
-                                Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR))
-                        .start());
-        return database;
     }
 
     private InetSocketAddress address(int port) {

@@ -9,6 +9,7 @@ import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.RevocationList;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.catalog.CatalogDatabase;
+import io.holdfast.catalog.PieceGate;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.modeswitch.SiteEvent;
@@ -331,18 +332,9 @@ final class NodeServer implements AutoCloseable {
                     epoch ->
                             DataServers.here(epoch, log, controllerRef.get(), rehearsalsRef.get()));
         }
-        Optional<CatalogDatabase> catalog = Optional.empty();
-        if (config.is(NodeConfig.CATALOG_SERVER)) {
-            catalog =
-                    Optional.of(
-                            data.serveCatalog(
-                                    tls,
-                                    guard,
-                                    cluster,
-                                    DataServers.gate(store, peers, log, site, controllerRef::get),
-                                    alarms,
-                                    fatal));
-        }
+        PieceGate gate = DataServers.gate(store, peers, log, site, controllerRef::get);
+        Optional<CatalogDatabase> catalog =
+                own(new CatalogServer(config, tls, guard, gate, alarms, fatal)).start(log::state);
 
         // Jobs and sites.
         JobJournal journal = new JobJournal(config.data().resolve("job-logs"));
@@ -592,7 +584,7 @@ final class NodeServer implements AutoCloseable {
         care.ifPresent(StoreCare::start);
         certificates.start(controller.tempo());
         own(clerk).start(controller.tempo());
-        List<Object> parts = new ArrayList<>(List.of(api));
+        List<Object> parts = new ArrayList<>(List.of(api, api.catalogs()));
         parts.add(new DisasterService(log, watch, controller, mbrFile::current, clock));
         parts.add(finder);
         parts.add(new GroupRestoreService(api.serving(), log, peers, clock));

@@ -7,6 +7,7 @@ import io.holdfast.node.api.AlertApi.AlertTrial;
 import io.holdfast.node.api.AlertApi.AlertTried;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.CoreApi;
@@ -138,8 +139,8 @@ public final class NodeService implements CoreApi {
         this.roster = roster;
         this.alerts = alerts;
         this.certificates = certificates;
-        this.resources = new ResourceService(log, garbage, this::hasPieces, clock);
         this.pieces = new PieceService(this::lookup, peers, protector, status);
+        this.resources = new ResourceService(log, garbage, pieces::need, clock);
         this.work =
                 new JobService(
                         this::lookup, log, jobs, journal, protector, acks, pieces, clock, random);
@@ -232,11 +233,6 @@ public final class NodeService implements CoreApi {
                 () -> resources.change(changes));
     }
 
-    private boolean hasPieces(UUID client) {
-        return pieces(new Requests.PieceFilter(client.toString(), 1000)).stream()
-                .anyMatch(p -> !p.state().equals("EXPIRED"));
-    }
-
     // ---------------------------------------------------------------- jobs
 
     @Override
@@ -312,6 +308,12 @@ public final class NodeService implements CoreApi {
     @Override
     public List<PieceView> pieces(Requests.PieceFilter filter) {
         return serving.read(leader -> leader.pieces(filter), () -> pieces.pieces(filter));
+    }
+
+    /** All catalogs as one. */
+    public CatalogApi catalogs() {
+        return filter ->
+                serving.read(leader -> leader.listPieces(filter), () -> pieces.list(filter));
     }
 
     @Override

@@ -11,9 +11,9 @@ import io.holdfast.agent.wire.Permits;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.catalog.CatalogFilter;
-import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
@@ -21,19 +21,19 @@ import io.holdfast.node.api.SealedPiece;
 import io.holdfast.node.jobs.AgentWords;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.Protector;
-import io.holdfast.node.record.Catalogs;
+import io.holdfast.node.record.AllCatalogs;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
 import io.holdfast.node.view.Views;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.util.Base64;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -64,31 +64,50 @@ final class PieceService {
 
     /** Newest first. */
     List<PieceView> pieces(Requests.PieceFilter filter) {
+        if (filter.partial()) {
+            return list(filter).pieces();
+        }
         RecordView lookup = record.get();
-        Optional<UUID> client =
-                Optional.ofNullable(filter.client()).map(lookup::client).map(Client::id);
+        return views(lookup, catalogs(lookup).whole(wanted(lookup, filter), limit(filter)));
+    }
+
+    /** The same with what is known of silent catalogs, and their names. */
+    CatalogApi.PieceList list(Requests.PieceFilter filter) {
+        RecordView lookup = record.get();
+        AllCatalogs.Rows known = catalogs(lookup).known(wanted(lookup, filter), limit(filter));
+        return new CatalogApi.PieceList(views(lookup, known.rows()), known.silent());
+    }
+
+    private AllCatalogs catalogs(RecordView lookup) {
+        return new AllCatalogs(peers, lookup, status.siteToRead(lookup));
+    }
+
+    private static CatalogFilter wanted(RecordView lookup, Requests.PieceFilter filter) {
+        String client = filter.client();
         CatalogFilter whose =
-                client.map(id -> CatalogFilter.all().ofClient(id)).orElseGet(CatalogFilter::all);
+                client == null
+                        ? CatalogFilter.all()
+                        : CatalogFilter.all().ofClient(lookup.client(client).id());
         Long until = filter.until();
-        CatalogFilter wanted =
-                until == null || until == Long.MAX_VALUE
-                        ? whose
-                        : whose.between(Long.MIN_VALUE, until + 1);
-        int limit = Math.clamp(filter.limit(), 1, Requests.PieceFilter.MOST);
-        Catalogs<CatalogPiece> asked =
-                Catalogs.ask(
-                        Peers.at(lookup, lookup.catalogAddresses(), status.siteToRead(lookup)),
-                        server -> peers.catalog(server).newest(wanted, limit));
-        List<CatalogPiece> found = filter.partial() ? asked.answered() : asked.whole();
-        return found.stream()
-                .map(CatalogPiece::row)
-                .sorted(
-                        Comparator.comparingLong((CatalogRow r) -> r.record().backupTimeMicros())
-                                .thenComparing(CatalogRow::piece)
-                                .reversed())
-                .limit(limit)
-                .map(r -> view(lookup, r))
-                .toList();
+        return until == null || until == Long.MAX_VALUE
+                ? whose
+                : whose.between(Long.MIN_VALUE, until + 1);
+    }
+
+    private static int limit(Requests.PieceFilter filter) {
+        return Math.clamp(filter.limit(), 1, Requests.PieceFilter.MOST);
+    }
+
+    private List<PieceView> views(RecordView lookup, List<CatalogRow> rows) {
+        return rows.stream().map(row -> view(lookup, row)).toList();
+    }
+
+    /** Whether pieces that have not expired need a client or a catalog. */
+    boolean need(Resource resource) {
+        return resource.type() == Resource.Type.CATALOG
+                ? catalogs(record.get()).hasPieces(CatalogResource.of(resource))
+                : pieces(new Requests.PieceFilter(resource.id().toString(), 1000)).stream()
+                        .anyMatch(p -> !p.state().equals("EXPIRED"));
     }
 
     private PieceView view(RecordView lookup, CatalogRow row) {

@@ -18,7 +18,9 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Reply;
 import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFields;
@@ -45,12 +47,12 @@ final class ResourceService {
 
     private final ClusterLog log;
     private final Garbage garbage;
-    private final Predicate<UUID> hasPieces;
+    private final Predicate<Resource> hasPieces;
     private final InstantSource clock;
 
-    /** @param hasPieces whether the catalogs have a piece of a client that has not expired */
+    /** @param hasPieces whether the catalogs have a piece of a client or catalog that has not expired */
     ResourceService(
-            ClusterLog log, Garbage garbage, Predicate<UUID> hasPieces, InstantSource clock) {
+            ClusterLog log, Garbage garbage, Predicate<Resource> hasPieces, InstantSource clock) {
         this.log = log;
         this.garbage = garbage;
         this.hasPieces = hasPieces;
@@ -85,6 +87,7 @@ final class ResourceService {
 
     ResourceView put(ResourceView view) {
         Resource resource = checked(view);
+        requireOwnAddress(log.state(), resource);
         if (resource.type() == Resource.Type.CLIENT) {
             ClusterState now = log.state();
             new AgentAddresses(now)
@@ -97,6 +100,24 @@ final class ResourceService {
                     });
         }
         return write(resource, view.version());
+    }
+
+    /** Two catalogs in one local database would share one place in DR's outbox, and each pass over the other's rows. */
+    private static void requireOwnAddress(ClusterState state, Resource resource) {
+        if (resource.type() != Resource.Type.CATALOG) {
+            return;
+        }
+        Endpoint address = CatalogResource.of(resource).address();
+        for (VersionedResource other : state.resources(Resource.Type.CATALOG)) {
+            if (!other.resource().id().equals(resource.id())
+                    && CatalogResource.of(other.resource()).address().equals(address)) {
+                throw new ApiException(
+                        ApiException.Kind.REFUSED,
+                        "Refused catalog '%s': catalog '%s' is served at %s already"
+                                .formatted(resource.name(), other.resource().name(), address),
+                        "A node serves one catalog; name another node. See: holdfast catalog list");
+            }
+        }
     }
 
     private static Optional<Resource> stored(ClusterState state, UUID id) {
@@ -195,11 +216,11 @@ final class ResourceService {
         }
     }
 
-    /** The record forgets old jobs; the catalogs know all pieces of a client. */
+    /** The record forgets old jobs; the catalogs know all pieces. */
     private void requireNoPieces(UUID id) {
         RecordView record = RecordView.in(log.state());
         record.client(id)
-                .filter(_ -> hasPieces.test(id))
+                .filter(_ -> stored(record.state(), id).filter(hasPieces).isPresent())
                 .ifPresent(client -> {
                     String name = client.view().name();
                     throw new ApiException(
@@ -208,6 +229,16 @@ final class ResourceService {
                                     + name
                                     + "' cannot go: its pieces need it until they have expired",
                             "Retire it: holdfast client retire " + name);
+                });
+        stored(record.state(), id)
+                .filter(r -> r.type() == Resource.Type.CATALOG && hasPieces.test(r))
+                .ifPresent(catalog -> {
+                    throw new ApiException(
+                            ApiException.Kind.REFUSED,
+                            "Refused: catalog '"
+                                    + catalog.name()
+                                    + "' cannot go: it lists pieces that have not expired",
+                            "Move its clients (holdfast client set NAME --catalog OTHER), and wait for that");
                 });
     }
 
@@ -272,7 +303,9 @@ final class ResourceService {
         for (ResourceView view : changes.put()) {
             String what = view.type() + " " + view.name();
             try {
-                trial.take(what, new Command.PutResource(checked(view), view.version()), refused);
+                Resource next = checked(view);
+                requireOwnAddress(trial.state(), next);
+                trial.take(what, new Command.PutResource(next, view.version()), refused);
             } catch (ApiException e) {
                 refused.add(
                         new ForecastView.Refusal(what, String.valueOf(e.getMessage()), e.next()));

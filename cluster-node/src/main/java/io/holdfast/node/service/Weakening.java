@@ -8,6 +8,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.OwnerResource;
+import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Retention;
@@ -145,14 +146,18 @@ final class Weakening {
         return lines;
     }
 
+    /** Any node takes up a catalog that the record places on it. */
+    private static boolean serves(NodeAddress node, String role) {
+        return role.equals(NodeConfig.CATALOG_SERVER) || node.roles().contains(role);
+    }
+
     private static void unserved(
             RecordView record, Endpoint logical, String role, String what, Set<String> lines) {
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
             record.at(logical, site)
                     .filter(at ->
                             record.mbr().nodes(site).stream()
-                                    .noneMatch(n ->
-                                            n.host().equals(at.host()) && n.roles().contains(role)))
+                                    .noneMatch(n -> n.host().equals(at.host()) && serves(n, role)))
                     .ifPresent(at ->
                             lines.add(
                                     "%s: site %s has no %s at %s, so no backup gets there."

@@ -1,10 +1,14 @@
 package io.holdfast.node.stores;
 
+import io.holdfast.agent.DurableFile;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
+import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.NodeYaml;
 import io.holdfast.node.site.FaultPoint;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -24,7 +28,7 @@ public final class CatalogHome {
         try {
             return CatalogDatabase.open(database, FaultPoint.catalog());
         } catch (IOException cause) {
-            throw node.catalog().orElseThrow().mariaDb().isPresent()
+            throw node.catalog().flatMap(NodeConfig.Catalog::mariaDb).isPresent()
                     ? cause
                     : new IOException(
                             cause.getMessage()
@@ -34,12 +38,29 @@ public final class CatalogHome {
         }
     }
 
-    /** Its database, ready to be opened. The node has the role {@code catalog-server}. */
+    /** Writes into the {@code node.yml} of a node without a catalog that it serves this one; a text that would not load is not kept. */
+    public static void assign(NodeConfig node, String name, int port)
+            throws IOException, ConfigException {
+        Path file = node.file().toRealPath();
+        Path next = Path.of(node.file() + ".next");
+        byte[] text =
+                NodeYaml.serving(Files.readString(file), node.roles(), name, port)
+                        .getBytes(StandardCharsets.UTF_8);
+        DurableFile.write(next, text);
+        try {
+            var _ = NodeConfig.load(next);
+        } finally {
+            Files.delete(next);
+        }
+        DurableFile.write(file, text);
+    }
+
+    /** Its database, ready to be opened: the embedded one, unless {@code node.yml} names another. */
     public static CatalogDatabaseConfig database(NodeConfig node) throws IOException {
         Path home = Files.createDirectories(folder(node));
         // Where SQLite's driver unpacks its native part: the system's folder may forbid programs.
         System.setProperty("org.sqlite.tmpdir", home.toString());
-        Optional<NodeConfig.MariaDb> mariaDb = node.catalog().orElseThrow().mariaDb();
+        Optional<NodeConfig.MariaDb> mariaDb = node.catalog().flatMap(NodeConfig.Catalog::mariaDb);
         return mariaDb.isEmpty()
                 ? CatalogDatabaseConfig.embedded(home)
                 : CatalogDatabaseConfig.of(

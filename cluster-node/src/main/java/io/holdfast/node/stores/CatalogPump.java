@@ -112,6 +112,8 @@ public final class CatalogPump {
                     // A database that several catalogs share has rows of them all.
                     Optional<String> only =
                             catalogs.size() == 1 ? Optional.empty() : Optional.of(catalog.name());
+                    // The other site may never have heard of these.
+                    remember(lookup, lookup.state().unprotectedPieces(), here.get());
                     level &= carry(here.get(), there.get(), only);
                     level &= carry(there.get(), here.get(), only);
                     continue;
@@ -119,7 +121,7 @@ public final class CatalogPump {
                 if (here.isPresent()) {
                     var _ = here.get().status();
                     if (lookup.state().hasOneSite()) {
-                        remember(lookup.state(), catalog, here.get());
+                        remember(lookup, lookup.state().jobs(), here.get());
                         continue;
                     }
                 }
@@ -130,7 +132,7 @@ public final class CatalogPump {
                 }
             }
             level = false;
-            here.ifPresent(end -> remember(lookup.state(), catalog, end));
+            here.ifPresent(end -> remember(lookup, lookup.state().jobs(), end));
         }
         silences.round(silent, System.currentTimeMillis() * 1_000);
         if (level && isDue(sweep, sweepEvery)) {
@@ -269,19 +271,29 @@ public final class CatalogPump {
         return waiting == 0;
     }
 
-    /** A new database, and no other site to ask: it gets what the record knows, and the rest when that site is back. */
-    private void remember(ClusterState state, CatalogResource catalog, End here) {
+    /** A new database gets its rows of these jobs from the record, and the rest from the other site. */
+    private void remember(RecordView lookup, List<JobRecord> jobs, End here) {
+        if (jobs.isEmpty()) {
+            return;
+        }
+        Set<String> own =
+                lookup.catalogs().stream()
+                        .filter(c ->
+                                lookup.at(c.address(), here.site())
+                                        .equals(Optional.of(here.endpoint())))
+                        .map(CatalogResource::name)
+                        .collect(Collectors.toSet());
         try {
             CatalogStatus status = here.client().status();
             if (status.lastSeq() > 0 || !status.applied().isEmpty() || status.pieces() > 0) {
                 return;
             }
             List<CatalogRow> rows = new ArrayList<>();
-            for (JobRecord job : state.jobs()) {
+            for (JobRecord job : jobs) {
                 if (job.row().isPresent()
                         && job.pieceHeader().isPresent()
                         && job.expiredMicros() == 0
-                        && job.row().get().originCatalog().equals(catalog.name())) {
+                        && own.contains(job.row().get().originCatalog())) {
                     rows.add(new CatalogRow(job.row().get(), job.pieceHeader().get()));
                 }
             }
@@ -291,8 +303,7 @@ public final class CatalogPump {
             }
             if (added > 0) {
                 LOG.warn(
-                        "Catalog {} is new, and the other site does not answer: {} data pieces are"
-                                + " known from the record",
+                        "Catalog {} is new: {} data pieces are known from the record",
                         here.endpoint(),
                         added);
             }
@@ -327,6 +338,11 @@ public final class CatalogPump {
                                         + ", others go on: "
                                         + a.reason())
                         .toList());
+    }
+
+    /** The catalogs that did not answer in the newest round. */
+    public Set<Endpoint> silent() {
+        return silences.facts().stream().map(Fact.Unanswered::endpoint).collect(Collectors.toSet());
     }
 
     /** Rows that could not be applied at the other end, in words; of the newest round here. */

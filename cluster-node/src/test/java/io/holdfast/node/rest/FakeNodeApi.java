@@ -6,6 +6,7 @@ import io.holdfast.node.api.AlertApi.AlertTrial;
 import io.holdfast.node.api.AlertApi.AlertTried;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.CoreApi;
@@ -62,7 +63,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A node that answers with the same values every time, or with the problem it was told. */
-public final class FakeNodeApi implements CoreApi, HistoryApi {
+public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     public static final UUID CLUSTER = new UUID(1, 1);
     public static final UUID LINEAGE = new UUID(2, 2);
     public static final UUID CLIENT = new UUID(3, 3);
@@ -487,6 +488,19 @@ public final class FakeNodeApi implements CoreApi, HistoryApi {
                                 filter.until() == null || p.backupTime().micros() <= filter.until())
                         .limit(Math.min(filter.limit(), Requests.PieceFilter.MOST))
                         .toList());
+    }
+
+    @Override
+    public PieceList listPieces(Requests.PieceFilter filter) {
+        return new PieceList(
+                pieces(
+                        new Requests.PieceFilter(
+                                filter.client(), filter.limit(), true, filter.until())),
+                silentCatalog
+                        ? List.of(
+                                new Silent(
+                                        "far", "10.0.0.1:9873", null, "Catalog far did not answer"))
+                        : List.of());
     }
 
     @Override

@@ -1,11 +1,13 @@
 package io.holdfast.node.stores;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.AlarmKeeper;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.tls.GrpcServerHost;
 import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.catalog.CatalogFilter;
@@ -13,6 +15,7 @@ import io.holdfast.catalog.CatalogRow;
 import io.holdfast.catalog.CatalogService;
 import io.holdfast.catalog.PieceGate;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.node.record.AllCatalogs;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.rest.TestPki;
@@ -173,16 +176,18 @@ class CatalogPumpTest {
         assertThat(other.pieces()).isEqualTo(dr.pieces()).hasSize(5);
     }
 
+    private Peers peers() {
+        return own(
+                new Peers(
+                        PKI.of(PeerIdentity.NODE, "l1"),
+                        () -> TestCluster.FIRST,
+                        TestCluster::mbr,
+                        alarms,
+                        InstantSource.system()));
+    }
+
     private CatalogPump pumpOfANewLeader() {
-        Peers peers =
-                own(
-                        new Peers(
-                                PKI.of(PeerIdentity.NODE, "l1"),
-                                () -> TestCluster.FIRST,
-                                TestCluster::mbr,
-                                alarms,
-                                InstantSource.system()));
-        return new CatalogPump(() -> cluster.state(), peers, Duration.ZERO);
+        return new CatalogPump(() -> cluster.state(), peers(), Duration.ZERO);
     }
 
     @Test
@@ -258,6 +263,68 @@ class CatalogPumpTest {
         assertThat(Peers.catalogsAt(cluster.lookup(), Site.DR))
                 .as("or every piece would be listed, and counted by its retention, twice")
                 .containsExactly(dr.endpoint());
+    }
+
+    /** A catalog whose node is down: nobody listens at its address. */
+    private void silent(String name, int number) {
+        Endpoint nobody = Endpoint.of(LOCAL, number);
+        cluster.put(new CatalogResource(name, nobody, false).toResource(new UUID(0xca, number)));
+        cluster.put(
+                new ReplicationResource(nobody, dr.endpoint())
+                        .toResource(new UUID(0x4e, 50L + number)));
+    }
+
+    private static CatalogRow rowOf(JobRecord job) {
+        return new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow());
+    }
+
+    @Test
+    void theOtherSiteAndTheRecordStandInForASilentCatalog() throws Exception {
+        local("second", 3).record(row(1, "second"));
+        silent("main", 1);
+        dr.record(row(1, "second"), row(2, "main"));
+        CatalogRow unshipped = rowOf(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
+        JobRecord expired = cluster.complete(cluster.backup(TestCluster.CRIT, 2));
+        cluster.expire(expired);
+        Peers peers = peers();
+        AllCatalogs all = new AllCatalogs(peers, cluster.lookup(), Site.LOCAL);
+
+        AllCatalogs.Rows known = all.known(CatalogFilter.all(), 10);
+
+        assertThat(known.rows())
+                .extracting(CatalogRow::piece)
+                .containsExactly(unshipped.piece(), piece(2), piece(1));
+        assertThat(known.silent())
+                .singleElement()
+                .satisfies(one -> {
+                    assertThat(one.catalog()).isEqualTo("main");
+                    assertThat(one.standIn()).isEqualTo("dr");
+                });
+        assertThat(all.known(CatalogFilter.all().ofClient(TestCluster.NONCRIT), 10).rows())
+                .isEmpty();
+        assertThatThrownBy(() -> all.whole(CatalogFilter.all(), 10))
+                .hasMessageContaining("did not answer");
+        assertThat(peers.catalogRow(cluster.lookup(), piece(2))).isEqualTo(row(2, "main"));
+        assertThat(peers.catalogRow(cluster.lookup(), unshipped.piece())).isEqualTo(unshipped);
+        assertThatThrownBy(() -> peers.catalogRow(cluster.lookup(), rowOf(expired).piece()))
+                .isInstanceOf(RemoteException.class);
+        assertThat(all.hasPieces(cluster.lookup().catalogs().getFirst()))
+                .as("as DR tells of main")
+                .isTrue();
+        assertThat(pump.round()).isFalse();
+        assertThat(pump.silent()).containsExactly(Endpoint.of(LOCAL, 1));
+    }
+
+    @Test
+    void aNewDatabaseGetsTheRowsThatTheLostOneHadNotPassedOn() throws Exception {
+        CatalogRow unshipped = rowOf(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
+        dr.record(row(1, "main"));
+        Served next = local("main", 1);
+
+        assertThat(pump.round()).isTrue();
+
+        assertThat(next.pieces()).containsExactly(unshipped.piece(), piece(1));
+        assertThat(dr.pieces()).isEqualTo(next.pieces());
     }
 
     @Test

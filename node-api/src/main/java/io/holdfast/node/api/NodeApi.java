@@ -16,6 +16,7 @@ package io.holdfast.node.api;
  */
 public interface NodeApi
         extends CoreApi,
+                CatalogApi,
                 DisasterApi,
                 FindApi,
                 GroupRestoreApi,

@@ -1,6 +1,7 @@
 package io.holdfast.node.console.backups;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.HistoryView;
@@ -36,7 +37,7 @@ public record ClientPage(
         HistoryView history,
         Resource resource,
         ClientView plan,
-        Part<List<PieceView>> points,
+        Part<CatalogApi.PieceList> points,
         Part<List<HoldView>> holds,
         List<JobSearchApi.Row> jobs) {
     private static final int FIRST_POINTS = 8;
@@ -71,7 +72,7 @@ public record ClientPage(
                         .orElseThrow(none)
                         .toResource(),
                 api.clients().stream().filter(c -> c.id().equals(id)).findFirst().orElseThrow(none),
-                Part.of(() -> api.pieces(older)),
+                Part.of(() -> api.listPieces(older)),
                 Part.of(api::holds),
                 api
                         .searchJobs(new JobSearchApi.Search(null, name, null, null, 0, null, 0))

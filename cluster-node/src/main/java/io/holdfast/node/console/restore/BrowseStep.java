@@ -1,6 +1,7 @@
 package io.holdfast.node.console.restore;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.PieceView;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param entries what the agent lists of the path
  * @param skip how many of them were on pages before
  * @param backups the client's, newest first
+ * @param silent catalogs that may have more of them
  * @param history what a search for just this path has found; null when none was possible
  * @param error why there are no entries
  */
@@ -32,6 +34,7 @@ public record BrowseStep(
         List<EntryView> entries,
         int skip,
         List<PieceView> backups,
+        List<CatalogApi.Silent> silent,
         @Nullable FoundView history,
         @Nullable ApiException error) {
 

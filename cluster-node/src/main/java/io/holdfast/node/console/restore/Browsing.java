@@ -1,6 +1,7 @@
 package io.holdfast.node.console.restore;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;
@@ -50,7 +51,7 @@ record Browsing(Visit visit, OwnClients clients, HeldGrants grants) {
     PieceView newest() {
         String client = visit.field("client").strip();
         String day = visit.field("day");
-        return BrowseStep.best(backups(client, day.isEmpty() ? null : endOf(day)))
+        return BrowseStep.best(backups(listed(client, day.isEmpty() ? null : endOf(day))))
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.NOT_FOUND,
@@ -74,11 +75,12 @@ record Browsing(Visit visit, OwnClients clients, HeldGrants grants) {
         }
     }
 
-    private List<PieceView> backups(String client, @Nullable Long until) {
-        return visit
-                .api()
-                .pieces(new Requests.PieceFilter(client, FindStep.ROWS, true, until))
-                .stream()
+    private CatalogApi.PieceList listed(String client, @Nullable Long until) {
+        return visit.api().listPieces(new Requests.PieceFilter(client, FindStep.ROWS, true, until));
+    }
+
+    private static List<PieceView> backups(CatalogApi.PieceList listed) {
+        return listed.pieces().stream()
                 .filter(piece -> !Set.of("EXPIRED", "LOST").contains(piece.state()))
                 .toList();
     }
@@ -95,9 +97,10 @@ record Browsing(Visit visit, OwnClients clients, HeldGrants grants) {
         }
         boolean answers =
                 via.isEmpty() && (error == null || error.kind() == ApiException.Kind.NOT_FOUND);
-        List<PieceView> backups = backups(piece.client().toString(), null);
+        CatalogApi.PieceList listed = listed(piece.client().toString(), null);
+        List<PieceView> backups = backups(listed);
         if (backups.stream().noneMatch(other -> other.piece().equals(piece.piece()))) {
-            backups = backups(piece.client().toString(), piece.backupTime().micros());
+            backups = backups(listed(piece.client().toString(), piece.backupTime().micros()));
         }
         int skip = Math.clamp(RestorePages.number(visit, "skip"), 0, entries.size());
         return new BrowseStep(
@@ -108,6 +111,7 @@ record Browsing(Visit visit, OwnClients clients, HeldGrants grants) {
                 entries,
                 skip,
                 backups,
+                listed.silent(),
                 answers ? history(piece, path) : null,
                 error);
     }

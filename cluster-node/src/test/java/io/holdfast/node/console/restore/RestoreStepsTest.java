@@ -158,6 +158,7 @@ class RestoreStepsTest {
                 Collections.nCopies(entries, new EntryView("a/a", "file", 0, 0, 0, 0, 0, null)),
                 skip,
                 List.of(),
+                List.of(),
                 null,
                 null);
     }

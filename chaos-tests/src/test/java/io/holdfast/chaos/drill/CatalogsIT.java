@@ -1,0 +1,290 @@
+package io.holdfast.chaos.drill;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.chaos.cluster.ClusterProcesses;
+import io.holdfast.chaos.cluster.Commands;
+import io.holdfast.chaos.cluster.InProcess;
+import io.holdfast.chaos.cluster.Launch;
+import io.holdfast.chaos.cluster.Programs;
+import io.holdfast.chaos.cluster.Training;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.PieceView;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Two catalogs at local, one of them on MariaDB, and one at DR: through silence, a move, a disaster and the way home. Real processes. */
+class CatalogsIT {
+    private static final String SE_HOST = "127.61.1.46";
+    private static final List<String> LOCAL = List.of("l1", "l2", "l3");
+
+    @TempDir Path folder;
+    private ClusterProcesses processes;
+    private Launch launch;
+    private Commands holdfast;
+    private Path passphrase;
+
+    @Test
+    void clientsOfSeveralCatalogsAreOneCluster() throws Exception {
+        Training.prepare(System.out::println);
+        try (ClusterProcesses started = new ClusterProcesses(folder.resolve("logs"), () -> {})) {
+            processes = started;
+            begin();
+            UUID ofWeb = backup("web");
+            UUID ofDb = backup("db");
+            assertThat(origins()).containsOnly(Map.entry(ofWeb, "main"), Map.entry(ofDb, "se"));
+            awaitListed(1, 1, 2);
+
+            whileOneIsSilent(ofDb);
+            onMariaDb();
+
+            assertThat(says(0, "client", "set", "web", "--catalog", "se"))
+                    .contains("stay in their catalog");
+            UUID moved = backup("web");
+            assertThat(origins()).containsEntry(ofWeb, "main").containsEntry(moved, "se");
+            awaitListed(2, 2, 4);
+            says(3, "catalog", "remove", "se", "--yes");
+
+            throughDr();
+            assertThat(says(0, "catalog", "list"))
+                    .containsPattern("se +l2 +" + SE_HOST + ":9873 +2 +3 +answers");
+            restores("db", "web", "at-home");
+        }
+    }
+
+    /** Three nodes at local, one at DR; a catalog is added while they run. */
+    private void begin() throws Exception {
+        Path cluster = folder.resolve("cluster");
+        passphrase =
+                Files.writeString(folder.resolve("passphrase"), "correct horse battery staple\n");
+        launch = new Launch(processes, cluster);
+        holdfast = new Commands(new InProcess(), _ -> {}, cluster);
+        holdfast.init("one-site", passphrase, "--local", "127.61.1.44," + SE_HOST + ",127.61.1.47");
+        for (String node : LOCAL) {
+            launch.server(node);
+        }
+        await(() ->
+                holdfast.status().leader() != null && holdfast.status().role().equals("ACTIVE"));
+        says(
+                0,
+                "site",
+                "add",
+                "dr",
+                "--host",
+                "127.61.2.4",
+                "--folder",
+                "--passphrase-file",
+                passphrase.toString());
+        launch.server("d1");
+        await(() -> holdfast.status().replication().equals("SYNC"));
+
+        assertThat(holdfast.say("catalog", "add", "nw", "--node", "l1").err())
+                .contains("catalog 'main' is served at");
+        says(2, "catalog", "add", "nw", "--node", "d1");
+        says(0, "catalog", "add", "se", "--node", "l2");
+
+        holdfast.addClient("web", source("web"), "--address", "127.61.1.22:3456");
+        holdfast.addClient(
+                "db",
+                source("db"),
+                "--address",
+                "127.61.1.23:3456",
+                "--dr-address",
+                "127.61.2.23:3456",
+                "--catalog",
+                "se");
+        for (String agent : List.of("web-local", "db-local", "db-dr")) {
+            launch.agent(agent);
+        }
+    }
+
+    private void whileOneIsSilent(UUID ofDb) throws Exception {
+        processes.kill(List.of("l2"));
+        await(() ->
+                holdfast.status().members().stream().anyMatch(m -> m.leader() && m.reachable()));
+        Commands.Said listed = holdfast.say("pieces");
+        assertThat(listed.exit()).as(listed.err()).isEqualTo(6);
+        assertThat(listed.out()).contains(ofDb.toString());
+        assertThat(listed.err()).contains("Catalog se at " + SE_HOST, "site dr");
+        assertThat(says(0, "catalog", "list")).containsPattern("se .*NO ANSWER");
+        var _ = backup("web");
+        restores("db", "web", "while-silent");
+        var _ = holdfast.gc();
+        assertThat(holdfast.pieces()).hasSize(3).allMatch(piece -> piece.state().equals("NORMAL"));
+    }
+
+    /** Node l2 is down: its catalog moves into MariaDB, as the page about that says. */
+    private void onMariaDb() throws Exception {
+        Path data = folder.resolve("mariadb");
+        Path init =
+                Files.writeString(
+                        folder.resolve("init.sql"),
+                        """
+                        CREATE DATABASE holdfast;
+                        CREATE USER holdfast IDENTIFIED BY 'secret';
+                        GRANT ALL ON holdfast.* TO holdfast;
+                        """);
+        String user = "--user=" + System.getProperty("user.name");
+        Process install =
+                processes
+                        .start(
+                                "mariadb-install",
+                                List.of(
+                                        "mariadb-install-db",
+                                        "--no-defaults",
+                                        "--datadir=" + data,
+                                        user,
+                                        "--skip-test-db"),
+                                folder)
+                        .process();
+        assertThat(install.waitFor()).as("%s", processes.tail("mariadb-install", 20)).isZero();
+        processes.start(
+                "mariadb",
+                List.of(
+                        "/usr/sbin/mariadbd",
+                        "--no-defaults",
+                        "--datadir=" + data,
+                        user,
+                        "--bind-address=" + SE_HOST,
+                        "--port=13306",
+                        "--socket=s.sock",
+                        "--skip-name-resolve",
+                        "--init-file=" + init,
+                        "--innodb-buffer-pool-size=32M"),
+                folder);
+        await(() ->
+                processes.tail("mariadb", 20).stream()
+                        .anyMatch(line -> line.contains("ready for connections")));
+        Path password = Files.writeString(folder.resolve("password"), "secret\n");
+        Files.setPosixFilePermissions(password, PosixFilePermissions.fromString("rw-------"));
+        Path config = new Programs(folder.resolve("cluster")).serverConfig("l2");
+        StringWriter said = new StringWriter();
+        PrintWriter both = new PrintWriter(said, true);
+        int exit =
+                new InProcess()
+                        .run(
+                                both,
+                                both,
+                                "catalog",
+                                "move",
+                                "--config",
+                                config.toString(),
+                                "--to",
+                                "jdbc:mariadb://" + SE_HOST + ":13306/holdfast",
+                                "--password-file",
+                                password.toString());
+        assertThat(exit).as("%s", said).isZero();
+        assertThat(config).content().contains("database: mariadb");
+        launch.server("l2");
+        awaitListed(2, 1, 3);
+    }
+
+    /** DR has all in one; what it backs up meanwhile goes home into the catalog of its client alone. */
+    private void throughDr() throws Exception {
+        await(() ->
+                holdfast.status().unprotectedPieces() == 0
+                        && holdfast.status().replication().equals("SYNC"));
+        processes.kill(LOCAL);
+        var _ = holdfast.failover();
+        assertThat(holdfast.pieces()).hasSize(4);
+        restores("web", "db", "at-dr");
+        UUID atDr = backup("db");
+        for (String node : LOCAL) {
+            launch.server(node);
+        }
+        awaitListed(2, 3, 5);
+        await(() -> holdfast.reconcile().state().equals("DONE"));
+        var _ = holdfast.switchover("local");
+        await(() -> holdfast.status().site().equals("local") && holdfast.say("pieces").exit() == 0);
+        assertThat(origins()).hasSize(5).containsEntry(atDr, "se");
+    }
+
+    private Path source(String client) throws Exception {
+        Path source = Files.createDirectories(folder.resolve(client));
+        Files.writeString(source.resolve("whose"), client);
+        return source;
+    }
+
+    private UUID backup(String client) throws Exception {
+        JobView job = holdfast.backup(client, false);
+        assertThat(job.state()).as(job.message()).isEqualTo(JobView.State.COMPLETE);
+        return job.piece();
+    }
+
+    /** The newest backup of one client, onto another. */
+    private void restores(String of, String onto, String name) throws Exception {
+        Path target = folder.resolve(name);
+        says(
+                0,
+                "restore",
+                of,
+                "--to",
+                onto,
+                "--target",
+                target.toString(),
+                "--passphrase-file",
+                passphrase.toString());
+        assertThat(target.resolve("whose")).hasContent(of);
+    }
+
+    private Map<UUID, String> origins() throws Exception {
+        return holdfast.pieces().stream()
+                .collect(Collectors.toMap(PieceView::piece, PieceView::originCatalog));
+    }
+
+    private void awaitListed(long inMain, long inSe, long atDr) throws Exception {
+        Set<String> wanted =
+                Set.of(
+                        "main local " + inMain,
+                        "se local " + inSe,
+                        "main dr " + atDr,
+                        "se dr " + atDr);
+        await(() ->
+                holdfast.status().catalogs().stream()
+                        .map(c -> c.name() + " " + c.site() + " " + c.pieces())
+                        .collect(Collectors.toSet())
+                        .equals(wanted));
+    }
+
+    private String says(int exit, String... args) {
+        Commands.Said said = holdfast.say(args);
+        assertThat(said.exit()).as(String.join(" ", args) + ": " + said.err()).isEqualTo(exit);
+        return said.out();
+    }
+
+    private void await(Callable<Boolean> wish) throws Exception {
+        long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(3);
+        while (System.nanoTime() < end) {
+            try {
+                if (wish.call()) {
+                    return;
+                }
+            } catch (Commands.CommandFailed notYet) {
+                // Nodes start, or elect.
+            }
+            Thread.sleep(500);
+        }
+        throw new AssertionError(
+                "waited 3 minutes: "
+                        + holdfast.say("status")
+                        + processes.names().stream()
+                                .map(name ->
+                                        "\n-- "
+                                                + name
+                                                + "\n"
+                                                + String.join("\n", processes.tail(name, 15)))
+                                .collect(Collectors.joining()));
+    }
+}

@@ -1,0 +1,188 @@
+package io.holdfast.node.cli;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.init.ClusterPlan;
+import io.holdfast.standard.CatalogResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.ReplicationResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** What the commands for catalogs have beyond those of every resource. */
+final class CatalogCommand {
+    private CatalogCommand() {}
+
+    /** Where a catalog is served: the option {@code --node}, and the way to DR that the catalog needs. */
+    static final class Place {
+        private static final Duration OPENS = Duration.ofSeconds(60);
+
+        @Option(
+                names = "--node",
+                paramLabel = "NODE",
+                description =
+                        "The node of the local site that serves it, in the place of --address. It begins by itself, with an embedded database.")
+        private @Nullable String node;
+
+        /** Gives the fields of a catalog the address of the node that was named. */
+        void into(Map<String, String> given, ClusterClient cluster) {
+            if (node == null) {
+                return;
+            }
+            StatusView.Member member = NodeCommand.named(cluster.read(api -> api.status()), node);
+            if (given.containsKey("address") || !member.site().equals(Site.LOCAL.word())) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        given.containsKey("address")
+                                ? "Both --node and --address say where it is served."
+                                : "Node " + node + " is of site " + member.site() + ".",
+                        "Name one node of the local site; DR has all catalogs in one. See: holdfast node list.");
+            }
+            given.put(
+                    "address",
+                    Endpoint.of(Endpoint.parse(member.address()).host(), ClusterPlan.CATALOG)
+                            .toString());
+        }
+
+        /** The Replication row that leads a catalog into the combined one; empty where there is a row, or no DR. */
+        static Optional<ResourceView> wayToDr(ResourceView written, ClusterClient cluster) {
+            CatalogResource catalog = CatalogResource.of(written.toResource());
+            if (catalog.combined()
+                    || cluster.read(api -> api.resources(Resource.Type.REPLICATION.word())).stream()
+                            .anyMatch(row ->
+                                    ReplicationResource.of(row.toResource())
+                                            .local()
+                                            .equals(catalog.address()))) {
+                return Optional.empty();
+            }
+            return cluster.read(api -> api.resources(Resource.Type.CATALOG.word())).stream()
+                    .map(other -> CatalogResource.of(other.toResource()))
+                    .filter(other -> other.combined() && !other.address().equals(catalog.address()))
+                    .findFirst()
+                    .map(dr ->
+                            ResourceView.of(
+                                    new ReplicationResource(catalog.address(), dr.address())
+                                            .toResource(Jobs.newId()),
+                                    0));
+        }
+
+        /** Waits until the node that was named serves the catalog. @return false when it has not begun to in time */
+        boolean isServed(String catalog, ClusterClient cluster, Output output) {
+            if (node == null) {
+                return true;
+            }
+            long began = System.nanoTime();
+            try (Output.Progress progress = output.progress()) {
+                while (cluster.poll(api -> api.status()).catalogs().stream()
+                        .noneMatch(c ->
+                                c.name().equals(catalog)
+                                        && c.site().equals(Site.LOCAL.word())
+                                        && c.reachable())) {
+                    if (System.nanoTime() - began > OPENS.toNanos()) {
+                        progress.note(
+                                "Node "
+                                        + node
+                                        + " does not serve catalog "
+                                        + catalog
+                                        + " yet. Give it no client before it does: start the node, and open port "
+                                        + ClusterPlan.CATALOG
+                                        + " between the nodes. Then see: holdfast catalog list");
+                        return false;
+                    }
+                    progress.show("Waiting for node " + node + " to open the catalog");
+                    LockSupport.parkNanos(Duration.ofMillis(500).toNanos());
+                }
+            }
+            return true;
+        }
+    }
+
+    /** Lists the catalogs. */
+    @Command(
+            name = "list",
+            description =
+                    "List the catalogs: where each is served, for how many clients, and whether it answers.",
+            footer = {"", "Example: holdfast catalog list --json"})
+    static final class Listing extends ApiCommand {
+        /**
+         * A catalog in a list.
+         *
+         * @param node that has its address; absent when none has
+         * @param clients whose new backups it lists
+         * @param pieces absent while it does not answer
+         */
+        private record Listed(
+                @JsonUnwrapped ResourceView catalog,
+                @Nullable String node,
+                long clients,
+                @Nullable Long pieces) {}
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            StatusView status = cluster.read(api -> api.status());
+            Map<String, Long> clients =
+                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                            .collect(
+                                    Collectors.groupingBy(
+                                            client ->
+                                                    client.toResource()
+                                                            .catalog()
+                                                            .orElse(
+                                                                    ClusterPlan.catalogName(
+                                                                            Site.LOCAL)),
+                                            Collectors.counting()));
+            Text.Table table =
+                    new Text.Table("CATALOG", "NODE", "ADDRESS", ">CLIENTS", ">PIECES", "STATE");
+            List<Listed> all = new ArrayList<>();
+            for (ResourceView view :
+                    cluster.read(api -> api.resources(Resource.Type.CATALOG.word()))) {
+                CatalogResource catalog = CatalogResource.of(view.toResource());
+                Listed listed =
+                        new Listed(
+                                view,
+                                node(status, catalog.address()),
+                                clients.getOrDefault(view.name(), 0L),
+                                pieces(status, catalog.address()));
+                all.add(listed);
+                table.row(
+                        view.name(),
+                        Objects.requireNonNullElse(listed.node(), "-"),
+                        catalog.address().toString(),
+                        catalog.combined() ? "all" : Text.count(listed.clients()),
+                        listed.pieces() == null ? "-" : Text.count(listed.pieces()),
+                        listed.pieces() == null ? "NO ANSWER" : "answers");
+            }
+            output.result(all, table.isEmpty() ? "None yet." : table.toString());
+            return ExitCode.DONE;
+        }
+
+        private static @Nullable String node(StatusView status, Endpoint address) {
+            return status.members().stream()
+                    .filter(member ->
+                            Endpoint.parse(member.address()).host().equals(address.host()))
+                    .map(StatusView.Member::node)
+                    .findFirst()
+                    .orElse(null);
+        }
+
+        private static @Nullable Long pieces(StatusView status, Endpoint address) {
+            return status.catalogs().stream()
+                    .filter(c -> c.reachable() && c.endpoint().equals(address.toString()))
+                    .map(StatusView.CatalogState::pieces)
+                    .findFirst()
+                    .orElse(null);
+        }
+    }
+}

@@ -1,0 +1,167 @@
+package io.holdfast.node.server;
+
+import io.holdfast.agent.Alarms;
+import io.holdfast.agent.Listening;
+import io.holdfast.agent.epoch.EpochGuard;
+import io.holdfast.agent.tls.GrpcServerHost;
+import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.catalog.CatalogDatabase;
+import io.holdfast.catalog.CatalogService;
+import io.holdfast.catalog.PieceGate;
+import io.holdfast.node.config.ConfigException;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.record.RecordView;
+import io.holdfast.node.stores.CatalogHome;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.CatalogResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Site;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves the catalog of one node: the one that {@code node.yml} names, or else the first one that the record places on this
+ * node's host. The node opens an embedded database for that one while it runs, and writes the role into {@code node.yml}, where
+ * {@code catalog move} and {@code catalog rebuild} look for it. A node serves one catalog, until it ends. Thread-safe.
+ */
+final class CatalogServer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(CatalogServer.class);
+    private static final Duration LOOK = Duration.ofSeconds(2);
+    private static final Duration AFTER_FAILURE = Duration.ofSeconds(30);
+
+    private final NodeConfig config;
+    private final TlsMaterial tls;
+    private final EpochGuard guard;
+    private final PieceGate gate;
+    private final Alarms alarms;
+    private final Consumer<String> fatal;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private @Nullable CatalogDatabase database;
+    private @Nullable GrpcServerHost host;
+
+    /** @param fatal told why this process must end */
+    CatalogServer(
+            NodeConfig config,
+            TlsMaterial tls,
+            EpochGuard guard,
+            PieceGate gate,
+            Alarms alarms,
+            Consumer<String> fatal) {
+        this.config = config;
+        this.tls = tls;
+        this.guard = guard;
+        this.gate = gate;
+        this.alarms = alarms;
+        this.fatal = fatal;
+    }
+
+    /** Serves at once, or begins to watch the record. @return the database, where {@code node.yml} names one */
+    Optional<CatalogDatabase> start(Supplier<ClusterState> record) throws IOException {
+        if (config.is(NodeConfig.CATALOG_SERVER)) {
+            return serve(config.listen().catalog().orElseThrow());
+        }
+        if (config.site() != Site.WITNESS) {
+            Thread.ofVirtual().name("catalog-watch").start(() -> watch(record));
+        }
+        return Optional.empty();
+    }
+
+    private void watch(Supplier<ClusterState> record) {
+        Duration pause = LOOK;
+        try {
+            while (!closed.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
+                try {
+                    if (takeUp(RecordView.in(record.get()))) {
+                        return;
+                    }
+                } catch (IOException | RuntimeException e) {
+                    LOG.warn(
+                            "Node {} cannot serve its catalog, and tries again: {}",
+                            config.node(),
+                            e.getMessage());
+                    pause = AFTER_FAILURE;
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** @return whether the record has a catalog for this node */
+    private boolean takeUp(RecordView lookup) throws IOException {
+        Optional<String> own =
+                lookup.state().mbr().flatMap(mbr -> mbr.node(config.node())).map(NodeAddress::host);
+        for (CatalogResource catalog : lookup.catalogs()) {
+            Optional<Endpoint> here =
+                    lookup.at(catalog.address(), config.site())
+                            .filter(at -> own.equals(Optional.of(at.host())));
+            if (here.isPresent()) {
+                if (serve(here.get().requirePort()).isPresent()) {
+                    LOG.info(
+                            "Node {} serves catalog {} at {} from now on",
+                            config.node(),
+                            catalog.name(),
+                            here.get());
+                    remember(catalog.name(), here.get().requirePort());
+                }
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Without this the node takes the catalog up again after each start. */
+    private void remember(String name, int port) {
+        try {
+            CatalogHome.assign(config, name, port);
+        } catch (IOException | ConfigException e) {
+            LOG.warn(
+                    "{} does not name catalog {}, which 'catalog move' and 'catalog rebuild' need: {}",
+                    config.file(),
+                    name,
+                    e.getMessage());
+        }
+    }
+
+    /** @return empty when this was closed before */
+    private synchronized Optional<CatalogDatabase> serve(int port) throws IOException {
+        if (closed.getCount() == 0) {
+            return Optional.empty();
+        }
+        CatalogDatabase open = database == null ? CatalogHome.open(config) : database;
+        database = open;
+        open.onBroken(why -> fatal.accept("The catalog must be opened again: " + why));
+        host =
+                GrpcServerHost.builder(tls)
+                        .listen(new InetSocketAddress(Listening.host(config.listen().host()), port))
+                        .service(
+                                new CatalogService(
+                                        open, tls.identity().cluster(), guard, gate, alarms),
+                                Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR))
+                        .start();
+        return Optional.of(open);
+    }
+
+    @Override
+    public synchronized void close() {
+        closed.countDown();
+        if (host != null) {
+            host.close();
+        }
+        if (database != null) {
+            database.close();
+        }
+    }
+}
