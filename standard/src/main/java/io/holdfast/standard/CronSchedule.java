@@ -2,6 +2,7 @@ package io.holdfast.standard;
 
 import java.time.LocalDate;
 import java.time.LocalDateTime;
+import java.time.LocalTime;
 import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
 import java.time.zone.ZoneOffsetTransition;
@@ -62,15 +63,7 @@ public final class CronSchedule {
      * @throws FormatException with the position; also when no day of any year can match
      */
     public static CronSchedule parse(String text) {
-        String expanded =
-                switch (text) {
-                    case "@hourly" -> "0 * * * *";
-                    case "@daily" -> "0 0 * * *";
-                    case "@weekly" -> "0 0 * * 0";
-                    case "@monthly" -> "0 0 1 * *";
-                    case "@yearly" -> "0 0 1 1 *";
-                    default -> text;
-                };
+        String expanded = expanded(text);
         if (text.length() > 1000) {
             throw new FormatException(WHAT, text, 1000, "at most 1000 characters");
         }
@@ -106,6 +99,17 @@ public final class CronSchedule {
             throw new FormatException(WHAT, text, 0, "a day of the month that exists");
         }
         return new CronSchedule(text, fields, eitherDay);
+    }
+
+    private static String expanded(String text) {
+        return switch (text) {
+            case "@hourly" -> "0 * * * *";
+            case "@daily" -> "0 0 * * *";
+            case "@weekly" -> "0 0 * * 0";
+            case "@monthly" -> "0 0 1 * *";
+            case "@yearly" -> "0 0 1 1 *";
+            default -> text;
+        };
     }
 
     private static boolean dayExists(long days, long months) {
@@ -184,6 +188,21 @@ public final class CronSchedule {
                         + " to "
                         + max
                         + (names.isEmpty() ? "" : " or a name such as " + names.get(1)));
+    }
+
+    /** Whether no day has more than one start. */
+    public boolean isOnceADay() {
+        return Long.bitCount(minutes) == 1 && Long.bitCount(hours) == 1;
+    }
+
+    /** One start at this time, on each of the same days. */
+    public CronSchedule at(LocalTime time) {
+        return parse(
+                time.getMinute()
+                        + " "
+                        + time.getHour()
+                        + " "
+                        + expanded(text).strip().split(" +", 3)[2]);
     }
 
     /** The text that was read. */

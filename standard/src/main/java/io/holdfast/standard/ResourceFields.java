@@ -35,7 +35,7 @@ public final class ResourceFields {
                     Map.entry(Resource.Type.CONTACT, List.of("phone", "site")),
                     Map.entry(Resource.Type.GROUP, List.of("schedule", "policy", "device")),
                     Map.entry(Resource.Type.DEVICE, List.of("ip", "storage", "location")),
-                    Map.entry(Resource.Type.SCHEDULE, List.of("cron", "zone", "level")),
+                    Map.entry(Resource.Type.SCHEDULE, ScheduleResource.FIELDS),
                     Map.entry(
                             Resource.Type.POLICY,
                             List.of(

@@ -5,6 +5,8 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /**
@@ -12,19 +14,62 @@ import java.util.UUID;
  * rehearsals do.
  *
  * @param name unique among schedules
- * @param cron when
- * @param zone the zone in which {@code cron} is read
+ * @param cron when; with a window it names the days, and its time becomes the one at which the window opens
+ * @param zone the zone in which {@code cron} and {@code window} are read
  * @param level of backup: {@code full} or {@code incremental} (a first one is full in any case), or
  *     {@link #REHEARSAL}
+ * @param window over which the starts of its clients are spread
+ * @param atOnce how many backups may run where one of its clients is to begin
  */
-public record ScheduleResource(String name, CronSchedule cron, ZoneId zone, String level) {
+public record ScheduleResource(
+        String name,
+        CronSchedule cron,
+        ZoneId zone,
+        String level,
+        Optional<BackupWindow> window,
+        AtOnce atOnce) {
     /** The level of a schedule that starts rehearsals, of no group's. */
     public static final String REHEARSAL = "rehearsal";
+
+    /** The keys of its info. */
+    static final List<String> FIELDS =
+            List.of("cron", "zone", "level", "window", "perGroup", "perStorage", "perNetwork");
+
+    /** The most backups at a time in one group, into one storage, and out of one network; {@link #ANY} for no limit. */
+    public record AtOnce(int perGroup, int perStorage, int perNetwork) {
+        /** No limit. */
+        public static final int ANY = Integer.MAX_VALUE;
+
+        /** None of the three. */
+        public static final AtOnce UNLIMITED = new AtOnce(ANY, ANY, ANY);
+    }
 
     /** Checks every field. */
     public ScheduleResource {
         ResourceInfo.require("schedule name", name);
-        var _ = level(level);
+        if (level(level).equals(REHEARSAL)
+                && (window.isPresent() || !atOnce.equals(AtOnce.UNLIMITED))) {
+            throw new FormatException(
+                    "schedule '" + name + "'",
+                    level,
+                    0,
+                    "a level of backups: rehearsals have no window and no limits");
+        }
+        if (window.isPresent()) {
+            if (!cron.isOnceADay()) {
+                throw new FormatException(
+                        "cron of schedule '" + name + "'",
+                        cron.text(),
+                        0,
+                        "one start a day: with a window, it only names the days");
+            }
+            cron = cron.at(window.get().opens());
+        }
+    }
+
+    /** One without a window and limits. */
+    public ScheduleResource(String name, CronSchedule cron, ZoneId zone, String level) {
+        this(name, cron, zone, level, Optional.empty(), AtOnce.UNLIMITED);
     }
 
     /** Whether it starts rehearsals, not backups. */
@@ -32,17 +77,53 @@ public record ScheduleResource(String name, CronSchedule cron, ZoneId zone, Stri
         return level.equals(REHEARSAL);
     }
 
+    /** Whether it has a window or a limit. */
+    public boolean holdsBack() {
+        return window.isPresent() || !atOnce.equals(AtOnce.UNLIMITED);
+    }
+
+    /** Whether its window is shorter than another one's, or one of its limits lower: fewer clients may get their turn. */
+    public boolean isTighterThan(ScheduleResource other) {
+        return window.filter(own ->
+                        other.window.map(w -> own.length().compareTo(w.length()) < 0).orElse(true))
+                        .isPresent()
+                || atOnce.perGroup() < other.atOnce.perGroup()
+                || atOnce.perStorage() < other.atOnce.perStorage()
+                || atOnce.perNetwork() < other.atOnce.perNetwork();
+    }
+
     /** Reads a resource. @throws FormatException naming the resource and the key */
     public static ScheduleResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.SCHEDULE);
+        Optional<BackupWindow> window =
+                info.optional("window")
+                        .map(text -> info.parse("window", text, BackupWindow::parse));
         return new ScheduleResource(
                 resource.name(),
-                info.parse("cron", CronSchedule::parse),
+                info.parse(
+                        "cron",
+                        window.isPresent()
+                                ? info.optional("cron").orElse("@daily")
+                                : info.text("cron"),
+                        CronSchedule::parse),
                 info.parse("zone", info.optional("zone").orElse("UTC"), ScheduleResource::zone),
                 info.parse(
                         "level",
                         info.optional("level").orElse("incremental"),
-                        ScheduleResource::level));
+                        ScheduleResource::level),
+                window,
+                new AtOnce(
+                        limit(info, "perGroup"),
+                        limit(info, "perStorage"),
+                        limit(info, "perNetwork")));
+    }
+
+    private static int limit(ResourceInfo info, String key) {
+        Optional<String> text = info.optional(key);
+        if (text.isPresent() && !text.get().matches("[1-9][0-9]{0,5}")) {
+            throw info.refuse(key, text.get(), 0, "a number of backups, from 1 on");
+        }
+        return text.map(Integer::parseInt).orElse(AtOnce.ANY);
     }
 
     private static String level(String text) {
@@ -63,16 +144,23 @@ public record ScheduleResource(String name, CronSchedule cron, ZoneId zone, Stri
 
     /** The resource of this view. */
     public Resource toResource(UUID id) {
-        return ResourceInfo.resource(
-                id,
-                Resource.Type.SCHEDULE,
-                name,
-                Map.of(
-                        "cron",
-                        cron.text(),
-                        "zone",
-                        zone.equals(ZoneOffset.UTC) ? "UTC" : zone.getId(),
-                        "level",
-                        level));
+        Map<String, String> info = new TreeMap<>();
+        info.put("cron", cron.text());
+        info.put("zone", zone.equals(ZoneOffset.UTC) ? "UTC" : zone.getId());
+        info.put("level", level);
+        window.ifPresent(hours -> info.put("window", hours.toString()));
+        Map.of(
+                        "perGroup",
+                        atOnce.perGroup(),
+                        "perStorage",
+                        atOnce.perStorage(),
+                        "perNetwork",
+                        atOnce.perNetwork())
+                .forEach((key, most) -> {
+                    if (most != AtOnce.ANY) {
+                        info.put(key, Integer.toString(most));
+                    }
+                });
+        return ResourceInfo.resource(id, Resource.Type.SCHEDULE, name, info);
     }
 }

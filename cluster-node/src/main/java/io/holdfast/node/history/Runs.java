@@ -5,12 +5,14 @@ import io.holdfast.catalog.proto.v1.HistoryRun.Outcome;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.Scheduler;
 import io.holdfast.node.record.Owners;
+import io.holdfast.node.jobs.Turns;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.view.ScheduledBackups;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Uuid7;
 import java.time.Instant;
 import java.util.HashMap;
@@ -67,13 +69,15 @@ final class Runs {
     }
 
     /**
-     * The starts after one moment and until another that have no job, each under the id that its job would have. Nothing
+     * The starts whose time ran out after one moment and until another, and that have no job, each under the id that its job would have. Nothing
      * is said of the time before a client's plan last changed, nor of that whose jobs are forgotten.
      */
     static Stream<HistoryRun> missed(RecordView record, Instant after, Instant until) {
         ClusterState state = record.state();
-        long known = state.keepsJobsFrom().map(JobRecord::openedMicros).orElse(0L);
-        Instant from = Instant.ofEpochMilli(Math.max(after.toEpochMilli(), known / 1000));
+        Instant known =
+                Instant.ofEpochMilli(
+                        state.keepsJobsFrom().map(JobRecord::openedMicros).orElse(0L) / 1000);
+        Instant from = known.isAfter(after) ? known : after;
         Map<String, List<Instant>> starts = new HashMap<>();
         return record.clients().stream()
                 .filter(client -> !client.view().retired())
@@ -83,7 +87,13 @@ final class Runs {
                                 client,
                                 starts.computeIfAbsent(
                                         client.view().group(),
-                                        _ -> starts(record, client, from, until))));
+                                        _ ->
+                                                Scheduler.schedule(record, client)
+                                                        .map(s ->
+                                                                starts(
+                                                                        record, s, known, from,
+                                                                        until))
+                                                        .orElse(List.of()))));
     }
 
     private static Stream<HistoryRun> missed(
@@ -99,15 +109,24 @@ final class Runs {
                                 .build());
     }
 
+    /** Those for which clients have stopped waiting within that time, and that are later than {@code known}. */
     private static List<Instant> starts(
-            RecordView record, RecordView.Client client, Instant after, Instant until) {
-        return Scheduler.schedule(record, client).stream()
-                .flatMap(schedule ->
-                        Stream.iterate(
+            RecordView record,
+            ScheduleResource schedule,
+            Instant known,
+            Instant after,
+            Instant until) {
+        Stream<Instant> later =
+                Stream.iterate(
                                 Scheduler.due(schedule, after, until),
                                 Optional::isPresent,
-                                last -> Scheduler.due(schedule, last.orElseThrow(), until)))
-                .map(Optional::orElseThrow)
+                                last -> Scheduler.due(schedule, last.orElseThrow(), until))
+                        .map(Optional::orElseThrow);
+        return Stream.concat(Scheduler.newest(schedule, known, after).stream(), later)
+                .filter(start -> {
+                    Instant over = Turns.over(record, schedule, start);
+                    return over.isAfter(after) && !over.isAfter(until);
+                })
                 .toList();
     }
 

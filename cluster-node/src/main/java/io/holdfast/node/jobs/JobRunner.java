@@ -105,6 +105,9 @@ public final class JobRunner implements AutoCloseable {
         /** Taken by whoever ends the job: the agent's outcome, or this node without it. */
         final AtomicBoolean ends = new AtomicBoolean();
 
+        /** From its agent's first answer until it leaves its slot. */
+        volatile boolean atWork;
+
         // These four are of its own thread.
         boolean hasSlot;
         boolean hasBegun;
@@ -237,6 +240,12 @@ public final class JobRunner implements AutoCloseable {
         } finally {
             follower.hangUp();
         }
+    }
+
+    /** Whether a job has a slot, or waits for one: its agent has answered, and is not done. */
+    public boolean isAtWork(UUID job) {
+        Follower follower = running.get(job);
+        return follower != null && follower.atWork;
     }
 
     /** Whether no job is being followed. */
@@ -386,6 +395,7 @@ public final class JobRunner implements AutoCloseable {
         queue(lobby, follower);
         try {
             requireAnswer(job);
+            follower.atWork = true;
             queue(slots, follower);
             follower.hasSlot = true;
         } finally {
@@ -418,6 +428,7 @@ public final class JobRunner implements AutoCloseable {
     }
 
     private void leaveSlot(Follower follower) {
+        follower.atWork = false;
         if (follower.hasSlot) {
             follower.hasSlot = false;
             slots.release();
@@ -548,7 +559,11 @@ public final class JobRunner implements AutoCloseable {
     private JobOrder orderOf(RecordView lookup, JobRecord job) throws RemoteException {
         if (job.kind().equals("backup")) {
             JobOrder order = JobPlanner.backupOrder(lookup, job, peers.context());
-            return withTicket(order, JobPlanner.backupTicket(lookup, job), order.getOutput());
+            return withTicket(
+                    order,
+                    OlderPieces.into(
+                            JobPlanner.backupTicket(lookup, job), lookup, peers, job.client()),
+                    order.getOutput());
         }
         UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
         CatalogRow row = peers.catalogRow(lookup, piece);

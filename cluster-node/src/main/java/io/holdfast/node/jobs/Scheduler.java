@@ -2,11 +2,15 @@ package io.holdfast.node.jobs;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.jobs.StartQueue.Turn;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Uuid7;
@@ -15,13 +19,18 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +39,9 @@ import org.slf4j.LoggerFactory;
  * active leader. A firing's job id follows from its client and its time, so a firing that two leaders
  * see starts one job; likewise a rehearsal's report. While a client's last scheduled backup is open, no other
  * one is started for it. A client whose policy has an RPO is also backed up whenever that needs it ({@link RecoveryPoint}). What fell into a time without a leader is made up for
- * by one backup of each client, as soon as somebody leads again; missed rehearsals are not.
+ * by one backup of each client, as soon as somebody leads again; missed rehearsals are not. So is a backup that a failover has ended.
+ *
+ * <p>Whatever is due first waits for its moment in the window ({@link Turns}) and for a place ({@link StartQueue}, {@link StartOrder}).
  */
 public final class Scheduler {
     private static final Logger LOG = LoggerFactory.getLogger(Scheduler.class);
@@ -55,8 +66,11 @@ public final class Scheduler {
     private Consumer<Requests.Backup> start = _ -> {};
     private Consumer<Requests.Rehearsal> rehearse = _ -> {};
     private Instant checked;
-    private Instant nextPoints = Instant.MIN;
-    private boolean begun;
+    private Instant nextLook = Instant.MIN;
+    private @Nullable Epoch led;
+    private final StartQueue waiting = new StartQueue();
+    private Predicate<UUID> isAtWork = _ -> true;
+    private Supplier<Set<Endpoint>> silentCatalogs = Set::of;
 
     /** A scheduler of what the record says, as of now. */
     public Scheduler(Supplier<ClusterState> record, InstantSource clock) {
@@ -73,7 +87,13 @@ public final class Scheduler {
         rehearse = rehearser;
     }
 
-    /** Fires what became due since the last round. */
+    /** What the leader knows beside the record: which jobs have an agent at work, and which catalogs are silent. */
+    public void heeds(Predicate<UUID> atWork, Supplier<Set<Endpoint>> silent) {
+        isAtWork = atWork;
+        silentCatalogs = silent;
+    }
+
+    /** Queues what became due since the last round, and starts as many as there are places for. */
     public synchronized void round() {
         Instant now = clock.instant();
         Instant last = checked;
@@ -87,36 +107,126 @@ public final class Scheduler {
                 due(schedule, since, now).ifPresent(at -> rehearse(lookup, id, at));
             }
         }
-        boolean paused = !begun || Duration.between(last, now).compareTo(PAUSE) > 0;
-        begun = true;
-        Map<UUID, Instant> known = paused ? scheduled(lookup) : Map.of();
+        Turns turns = new Turns(lookup, now);
+        boolean paused =
+                !lookup.state().epoch().equals(led)
+                        || Duration.between(last, now).compareTo(PAUSE) > 0;
+        led = lookup.state().epoch();
+        if (paused) {
+            waiting.clear();
+            backed(lookup).forEach(client -> makeUp(lookup, turns, client));
+        }
         // A schedule is read once for its group, not for each of its clients.
         Map<String, Optional<Instant>> starts = new HashMap<>();
         for (Client client : lookup.clients()) {
-            Instant from = known.get(client.id());
-            Optional<Instant> due =
-                    starts.computeIfAbsent(
-                            client.view().group() + " " + from,
-                            _ ->
-                                    from == null
-                                            ? due(lookup, client, since, now)
-                                            : missed(lookup, client, from, now));
-            if (due.isPresent()
-                    && RecordView.unbacked(client.view(), lookup.state().epoch().site())
-                            .isEmpty()) {
-                fire(lookup, client, due.get(), schedule(lookup, client).orElseThrow().level());
-            }
+            starts.computeIfAbsent(client.view().group(), _ -> due(lookup, client, since, now))
+                    .filter(due -> isBacked(lookup, client) && due.isAfter(Turns.added(client)))
+                    .ifPresent(due -> queue(lookup, turns, client, due));
         }
-        if (!now.isBefore(nextPoints) || now.isBefore(last)) {
-            nextPoints = now.plus(PAUSE);
-            firePoints(RecordView.in(record.get()), now);
+        if (paused || !now.isBefore(nextLook) || now.isBefore(last)) {
+            nextLook = now.plus(PAUSE);
+            backed(lookup)
+                    .forEach(client ->
+                            turns.owed(client)
+                                    .ifPresent(opened -> queue(lookup, turns, client, opened)));
+            waiting.forRpo(forRpo(lookup, now));
+        }
+        if (lookup.state().draining().isEmpty()) {
+            waiting.take(lookup, turns, now, isAtWork, silentCatalogs.get())
+                    .forEach(turn -> fire(lookup, turn));
         }
     }
 
-    /** Backs up whom the RPO of a policy asks for. */
-    private void firePoints(RecordView lookup, Instant now) {
+    private static Stream<Client> backed(RecordView lookup) {
+        return lookup.clients().stream().filter(client -> isBacked(lookup, client));
+    }
+
+    private static boolean isBacked(RecordView lookup, Client client) {
+        return RecordView.unbacked(client.view(), lookup.state().epoch().site()).isEmpty();
+    }
+
+    /** Lets a client wait for its turn at one start of its schedule. */
+    private void queue(RecordView lookup, Turns turns, Client client, Instant due) {
+        ScheduleResource schedule = schedule(lookup, client).orElseThrow();
+        Optional<Instant> window = schedule.window().map(_ -> due);
+        if (turns.wasStarted(client, due) || !window.equals(turns.open(client))) {
+            return;
+        }
+        Optional<JobRecord> before =
+                lastScheduled(lookup, client).filter(job -> job.state() == JobState.OPEN);
+        if (window.isEmpty() && before.isPresent()) {
+            LOG.warn(
+                    "Scheduled backup of {} is left out: the one before, job {}, is not done",
+                    client.view().name(),
+                    before.get().id());
+            return;
+        }
+        waiting.add(
+                new Turn(
+                        client.id(),
+                        due,
+                        schedule.level(),
+                        Turns.turn(schedule, client.id(), client.view().critical(), due),
+                        window));
+    }
+
+    /** Queues the newest start that nobody made, or else the backup that a failover has taken away. */
+    private void makeUp(RecordView lookup, Turns turns, Client client) {
+        Optional<JobRecord> last = lastScheduled(lookup, client);
+        Optional<Instant> window = turns.open(client);
+        boolean hasWindow = schedule(lookup, client).flatMap(ScheduleResource::window).isPresent();
+        last.filter(job -> isLost(lookup.state(), job))
+                .filter(job ->
+                        !hasWindow
+                                || window.filter(opened -> !dueOf(job).isBefore(opened))
+                                        .isPresent())
+                // A millisecond later: another job, and the same one for every leader.
+                .ifPresent(job ->
+                        waiting.add(
+                                new Turn(
+                                        client.id(),
+                                        dueOf(job).plusMillis(1),
+                                        job.level(),
+                                        Instant.EPOCH,
+                                        window)));
+        if (last.isPresent() || client.id().version() == 7) {
+            Instant since = last.map(Scheduler::dueOf).orElseGet(() -> Turns.added(client));
+            turns.newest(client)
+                    .filter(since::isBefore)
+                    .ifPresent(due -> queue(lookup, turns, client, due));
+        }
+    }
+
+    /** Whether a change of epoch has ended a backup, or has left its piece at the other site; and no good one has followed. */
+    private static boolean isLost(ClusterState state, JobRecord job) {
+        boolean interrupted =
+                job.state() == JobState.CANCELLED
+                        && state.epochs().stream()
+                                .anyMatch(e -> e.timeMicros() == job.endedMicros());
+        boolean stranded =
+                job.isUnprotectedPiece()
+                        && !job.recovered()
+                        && job.epoch().site() != state.epoch().site();
+        return (interrupted || stranded)
+                && state.backedMicros(job.client()).orElse(0L) <= job.openedMicros();
+    }
+
+    /** The client's scheduled backup that began last. */
+    private static Optional<JobRecord> lastScheduled(RecordView lookup, Client client) {
+        return lookup.state().jobsOf(client.id()).stream()
+                .filter(job -> isOfSchedule(job.id(), client.id()))
+                .findFirst();
+    }
+
+    private static Instant dueOf(JobRecord job) {
+        return Instant.ofEpochMilli(Uuid7.epochMillis(job.id()));
+    }
+
+    /** The backups that the RPO of a policy asks for now. No window holds these back. */
+    private static List<Turn> forRpo(RecordView lookup, Instant now) {
         Map<UUID, RecoveryPoint> points =
                 RecoveryPoint.all(lookup, ChronoUnit.MICROS.between(Instant.EPOCH, now));
+        List<Turn> turns = new ArrayList<>();
         for (Client client : lookup.clients()) {
             RecoveryPoint point = points.get(client.id());
             if (point != null && !point.busy()) {
@@ -124,33 +234,11 @@ public final class Scheduler {
                 // The scheduled one may be a full one, and does as well.
                 Instant soon = now.plus(point.takes().multipliedBy(5).dividedBy(4)).plusSeconds(60);
                 if (!due.isAfter(now) && due(lookup, client, now, soon).isEmpty()) {
-                    fire(lookup, client, due, "incremental");
+                    turns.add(new Turn(client.id(), due, "incremental", due, Optional.empty()));
                 }
             }
         }
-    }
-
-    /** When each client was last backed up by schedule; of one that never was, when it was added. */
-    private static Map<UUID, Instant> scheduled(RecordView lookup) {
-        Map<UUID, Instant> last = new HashMap<>();
-        for (Client client : lookup.clients()) {
-            if (client.id().version() == 7) {
-                last.put(client.id(), Instant.ofEpochMilli(Uuid7.epochMillis(client.id())));
-            }
-        }
-        for (JobRecord job : lookup.state().jobs()) {
-            if (isOfSchedule(job.id(), job.client())) {
-                Instant due = Instant.ofEpochMilli(Uuid7.epochMillis(job.id()));
-                last.merge(job.client(), due, (a, b) -> a.isAfter(b) ? a : b);
-            }
-        }
-        return last;
-    }
-
-    /** The newest start of a client's schedule that nobody made since its last one. */
-    private static Optional<Instant> missed(
-            RecordView lookup, Client client, Instant since, Instant now) {
-        return schedule(lookup, client).flatMap(s -> newest(s, since, now));
+        return turns;
     }
 
     /** The newest start of a schedule after one moment and until another. */
@@ -223,29 +311,17 @@ public final class Scheduler {
         return job.version() == 7 && job.equals(jobId(client, Uuid7.epochMillis(job)));
     }
 
-    private void fire(RecordView lookup, Client client, Instant due, String level) {
-        UUID job = jobId(client.id(), due.toEpochMilli());
+    private void fire(RecordView lookup, Turn turn) {
+        UUID job = jobId(turn.client(), turn.due().toEpochMilli());
         if (lookup.state().job(job).isPresent()) {
             return;
         }
-        Optional<UUID> open =
-                lookup.state().openJobs().stream()
-                        .map(JobRecord::id)
-                        .filter(id -> isOfSchedule(id, client.id()))
-                        .findFirst();
-        if (open.isPresent()) {
-            LOG.warn(
-                    "Scheduled backup of {} is left out: the one before, job {}, is not done",
-                    client.view().name(),
-                    open.get());
-            return;
-        }
         try {
-            start.accept(new Requests.Backup(client.id().toString(), null, level, job));
+            start.accept(new Requests.Backup(turn.client().toString(), null, turn.level(), job));
         } catch (ApiException e) {
             LOG.warn(
                     "Scheduled backup of {} was not started: {}",
-                    client.view().name(),
+                    lookup.client(turn.client()).orElseThrow().view().name(),
                     e.getMessage());
         }
     }

@@ -4,6 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.replication.state.Command;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Source;
 import java.util.Map;
 import java.util.Optional;
@@ -89,6 +90,8 @@ public final class OldNodes {
                                                     .getOrDefault("sourcePath", "")
                                                     .lines()
                                                     .anyMatch(Source::isNamed));
+            case SCHEDULE ->
+                    Optional.of(SECOND).filter(_ -> ScheduleResource.of(resource).holdsBack());
             case CATALOG,
                     DEVICE,
                     DOMAIN_KEY,
@@ -97,8 +100,7 @@ public final class OldNodes {
                     POLICY,
                     REHEARSAL,
                     REPLICATION,
-                    REVOCATION,
-                    SCHEDULE ->
+                    REVOCATION ->
                     Optional.empty();
         };
     }

@@ -24,14 +24,25 @@ public enum Kind {
             "schedules",
             "Schedules: when backups start.",
             "nightly --cron '30 1 * * *' --zone Europe/Berlin",
-            Field.required(
+            Field.optional(
                     "cron",
                     "CRON",
                     "Minute, hour, day of month, month, day of week: '30 1 * * *' is each night at"
-                            + " half past one."),
+                            + " half past one. With a window it only names the days, and may be left out."),
             Field.optional("zone", "ZONE", "The time zone of it. Default: UTC."),
             Field.optional(
-                    "level", "LEVEL", "full, incremental or rehearsal. Default: incremental.")),
+                    "level", "LEVEL", "full, incremental or rehearsal. Default: incremental."),
+            Field.optional(
+                    "window",
+                    "HH:MM-HH:MM",
+                    "Spread the starts over these hours, as in 22:00-06:00; critical clients first. None begins after them."),
+            Field.optional("perGroup", "N", "At most so many backups at a time in each group."),
+            Field.optional(
+                    "perStorage", "N", "At most so many backups at a time into each storage."),
+            Field.optional(
+                    "perNetwork",
+                    "N",
+                    "At most so many backups at a time out of each network: a /24, a /64, or the domain of a host name.")),
     /** How long data is kept. */
     POLICY(
             Resource.Type.POLICY,

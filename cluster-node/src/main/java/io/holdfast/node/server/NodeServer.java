@@ -540,6 +540,7 @@ final class NodeServer implements AutoCloseable {
                         clock,
                         new SecureRandom());
         scheduler.startsWith(api::startScheduled);
+        scheduler.heeds(jobs::isAtWork, pump::silent);
         services.takesUp(new Successors(log, jobs, api::requireGreenIsPossible)::round);
         scheduler.rehearsesWith(api::rehearse);
         services.chronicles(

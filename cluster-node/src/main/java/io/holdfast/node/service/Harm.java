@@ -229,7 +229,9 @@ public final class Harm {
     }
 
     private boolean isRarer(Resource was, Resource now) {
-        return !was.info().equals(now.info()) && pauses(now) > pauses(was);
+        return !was.info().equals(now.info())
+                && (pauses(now) > pauses(was)
+                        || ScheduleResource.of(now).isTighterThan(ScheduleResource.of(was)));
     }
 
     /** The longest time without a start, in hours, within more than a year. */

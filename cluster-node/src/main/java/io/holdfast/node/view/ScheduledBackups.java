@@ -7,6 +7,7 @@ import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.RecoveryPoint;
 import io.holdfast.node.jobs.RecoveryTime;
 import io.holdfast.node.jobs.Scheduler;
+import io.holdfast.node.jobs.Turns;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
 import io.holdfast.node.view.Needs.Fact;
@@ -19,7 +20,6 @@ import io.holdfast.standard.Site;
 import io.holdfast.standard.TimeSpan;
 import io.holdfast.standard.Uuid7;
 import java.time.Instant;
-import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -49,7 +49,7 @@ public final class ScheduledBackups {
             }
         }
         List<Fact> facts = new ArrayList<>();
-        Map<String, Optional<Instant>> starts = new HashMap<>();
+        Turns turns = new Turns(lookup, now);
         for (Client client : lookup.clients()) {
             if (client.view().retired()) {
                 continue;
@@ -57,15 +57,7 @@ public final class ScheduledBackups {
             Site active = state.epoch().site();
             boolean suspended = RecordView.suspension(client.view(), active).isPresent();
             Optional<Instant> started =
-                    starts.computeIfAbsent(
-                                    client.view().group(),
-                                    _ ->
-                                            Scheduler.schedule(lookup, client)
-                                                    .flatMap(s ->
-                                                            Scheduler.newest(
-                                                                    s,
-                                                                    Instant.EPOCH,
-                                                                    now.minus(Needs.LATE))))
+                    turns.judged(client, Needs.LATE)
                             .filter(due -> micros(due) >= addedMicros(client.id()));
             long good = backed(state, client.id(), now).orElse(0L);
             JobRecord last = newest(state, client, now).orElse(null);
@@ -262,25 +254,18 @@ public final class ScheduledBackups {
         Map<UUID, RecoveryPoint> points = RecoveryPoint.all(lookup, micros(now));
         Map<UUID, RecoveryTime> times = RecoveryTime.all(lookup);
         Function<UUID, Optional<Long>> restorable = restorable(lookup.state(), now);
-        Map<String, Optional<Long>> starts = new HashMap<>();
+        Turns turns = new Turns(lookup, now);
         return lookup.clients().stream()
                 .map(c ->
                         client(
                                 lookup,
                                 c,
-                                starts.computeIfAbsent(
-                                        c.view().group(), _ -> nextStart(lookup, c, now)),
+                                turns.next(c).map(ScheduledBackups::micros),
                                 restorable.apply(c.id()),
                                 Optional.ofNullable(points.get(c.id())),
                                 Optional.ofNullable(times.get(c.id())),
                                 now))
                 .toList();
-    }
-
-    private static Optional<Long> nextStart(RecordView lookup, Client client, Instant now) {
-        return Scheduler.schedule(lookup, client)
-                .map(s ->
-                        micros(s.cron().next(ZonedDateTime.ofInstant(now, s.zone())).toInstant()));
     }
 
     private static ClientView.Rpo rpo(RecoveryPoint point, Instant now) {

@@ -61,6 +61,7 @@ import io.holdfast.replication.state.Tail;
 import io.holdfast.replication.state.UnknownVersionException;
 import io.holdfast.standard.AlertResource;
 import io.holdfast.standard.AuditEntry;
+import io.holdfast.standard.BackupWindow;
 import io.holdfast.standard.CatalogRecordFormat;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.CronSchedule;
@@ -431,6 +432,7 @@ final class Targets {
                 "*/5 1-4,7 * jan-dec mon,sun",
                 "0 0 29 2 *",
                 "0 4 * * 0");
+        text("window", BackupWindow::parse, "22:00-06:00");
         text("peer-uri", PeerIdentity::parse, "holdfast://" + ID + "/operator/ada");
         text(
                 "catalog-record",

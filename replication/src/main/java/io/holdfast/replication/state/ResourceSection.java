@@ -242,7 +242,7 @@ final class ResourceSection extends Section {
     }
 
     private static boolean plansOtherwise(Resource before, Resource now) {
-        return Stream.of("group", "retired", "schedule", "cron", "zone", "level")
+        return Stream.of("group", "retired", "schedule", "cron", "zone", "level", "window")
                 .anyMatch(key -> !Objects.equals(before.info().get(key), now.info().get(key)));
     }
 

@@ -183,6 +183,11 @@ public record Policies(List<Policy> policies, List<Group> groups, List<Schedule>
 
     /** The common ones in words, any other as it is written. */
     static String when(ScheduleResource schedule) {
+        return begins(schedule)
+                + schedule.window().map(window -> ", spread until " + window.closes()).orElse("");
+    }
+
+    private static String begins(ScheduleResource schedule) {
         Matcher cron = SIMPLE.matcher(schedule.cron().text());
         String zone = " " + schedule.zone().getId();
         if (!cron.matches() || (cron.group(2).startsWith("*") && !cron.group(3).equals("*"))) {

@@ -1,0 +1,122 @@
+package io.holdfast.node.jobs;
+
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * Which of the backups that wait may begin now. Pure.
+ *
+ * <ol>
+ *   <li>A backup begins only while each of its lanes has fewer than its limit.
+ *   <li>Critical clients go first. One that a full lane holds up keeps a place in all its lanes, or others would take those in turn.
+ *   <li>Then the owner with the fewest backups under way; of equal ones, the one who was served longest ago.
+ *   <li>Then the client whose last good backup is the oldest: who had no turn last night has one tonight.
+ * </ol>
+ *
+ * <p>Each start costs one pass over those that wait.
+ */
+final class StartOrder {
+    /**
+     * A backup, under way or waiting.
+     *
+     * @param backedMicros when the client's last good backup began; 0 for never
+     * @param lanes what it takes a place in, such as its network, each with the most backups that its schedule allows there
+     */
+    record Backup(
+            UUID client,
+            boolean critical,
+            String owner,
+            long backedMicros,
+            Map<String, Integer> lanes) {}
+
+    private final Map<String, Integer> inLane = new HashMap<>();
+    private final Map<String, Integer> ofOwner = new HashMap<>();
+    private final Map<String, Long> served;
+    private long lastServed;
+
+    private StartOrder(Map<String, Long> served) {
+        this.served = new HashMap<>(served);
+        this.lastServed = served.values().stream().reduce(0L, Math::max);
+    }
+
+    /**
+     * Those that begin, in their order.
+     *
+     * @param served for each owner, a number that is higher the later a backup of theirs began
+     * @param places the most that may begin
+     */
+    static List<Backup> next(
+            List<Backup> waiting, List<Backup> running, Map<String, Long> served, int places) {
+        StartOrder order = new StartOrder(served);
+        running.forEach(order::count);
+        List<Backup> left = new ArrayList<>(waiting);
+        List<Backup> begin = new ArrayList<>();
+        while (begin.size() < places) {
+            Optional<Backup> best = order.best(left);
+            if (best.isEmpty()) {
+                break;
+            }
+            left.remove(best.get());
+            begin.add(best.get());
+            order.count(best.get());
+            order.served.put(best.get().owner(), ++order.lastServed);
+        }
+        return begin;
+    }
+
+    private void count(Backup backup) {
+        backup.lanes().keySet().forEach(lane -> inLane.merge(lane, 1, Integer::sum));
+        ofOwner.merge(backup.owner(), 1, Integer::sum);
+    }
+
+    private Optional<Backup> best(List<Backup> waiting) {
+        Comparator<Backup> fair =
+                Comparator.comparingInt((Backup b) -> ofOwner.getOrDefault(b.owner(), 0))
+                        .thenComparingLong(b -> served.getOrDefault(b.owner(), 0L))
+                        .thenComparingLong(Backup::backedMicros)
+                        .thenComparing(Backup::client);
+        List<Backup> critical = waiting.stream().filter(Backup::critical).toList();
+        return critical.stream()
+                .filter(b -> fits(b, Map.of()))
+                .min(fair)
+                .or(() -> {
+                    Map<String, Integer> kept = new HashMap<>();
+                    critical.forEach(b ->
+                            b.lanes()
+                                    .forEach(
+                                            (lane, most) -> kept.merge(lane, most - 1, Math::min)));
+                    return waiting.stream().filter(b -> fits(b, kept)).min(fair);
+                });
+    }
+
+    /** @param kept lower limits of some lanes */
+    private boolean fits(Backup backup, Map<String, Integer> kept) {
+        for (Map.Entry<String, Integer> lane : backup.lanes().entrySet()) {
+            int most =
+                    Math.min(lane.getValue(), kept.getOrDefault(lane.getKey(), Integer.MAX_VALUE));
+            if (inLane.getOrDefault(lane.getKey(), 0) >= most) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** The network of a host: the /24 of an IPv4 address, the /64 of an IPv6 one, and of a name all but its first label. */
+    static String network(String host) {
+        if (host.contains(":")) {
+            return HexFormat.of()
+                    .formatHex(InetAddress.ofLiteral(host.replaceFirst("%.*", "")).getAddress())
+                    .replaceFirst("(?<=.{16}).*", "");
+        }
+        return host.chars().allMatch(c -> c == '.' || Character.isDigit(c))
+                ? host.substring(0, host.lastIndexOf('.') + 1)
+                : host.substring(host.contains(".") ? host.indexOf('.') : host.length());
+    }
+}

@@ -1,0 +1,205 @@
+package io.holdfast.node.jobs;
+
+import io.holdfast.node.record.RecordView;
+import io.holdfast.node.record.RecordView.Client;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.ScheduleResource;
+import io.holdfast.standard.ScheduleResource.AtOnce;
+import io.holdfast.standard.Site;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The backups that are due and have no job yet. They wait here, in the leader's memory, and not as open jobs: a new leader finds
+ * them again in the record, and a failover has few jobs to end. For one thread.
+ */
+final class StartQueue {
+    /** Scheduled backups at work at a time. The runner's other slots are left to restores, and to backups that people ask for. */
+    static final int PLACES = JobRunner.MAX_RUNNING - JobRunner.PART;
+
+    /** The same with those whose agents do not answer: these take no place, and fail within a minute. */
+    static final int MOST_OPEN = 256;
+
+    /** For so long an agent that has not answered yet is taken to be there. */
+    private static final Duration CALLED = Duration.ofSeconds(3);
+
+    private static final Logger LOG = LoggerFactory.getLogger(StartQueue.class);
+
+    /**
+     * A backup that is due.
+     *
+     * @param due the moment that its job's id is made of
+     * @param from it does not begin before
+     * @param window the opening of the window with whose end it is given up; empty when it waits for ever
+     */
+    record Turn(UUID client, Instant due, String level, Instant from, Optional<Instant> window) {}
+
+    private final Map<UUID, Turn> scheduled = new HashMap<>();
+    private final Map<UUID, Turn> forRpo = new HashMap<>();
+
+    /** The window in which each client was started last, also where that was refused. */
+    private final Map<UUID, Instant> tried = new HashMap<>();
+
+    private final Map<String, Long> served = new HashMap<>();
+    private long starts;
+
+    void clear() {
+        scheduled.clear();
+        forRpo.clear();
+        tried.clear();
+    }
+
+    /** Takes the place of the client's turn of an earlier start. */
+    void add(Turn turn) {
+        if (turn.window().isEmpty() || !turn.window().get().equals(tried.get(turn.client()))) {
+            scheduled.put(turn.client(), turn);
+        }
+    }
+
+    /** All that an RPO asks for now. */
+    void forRpo(List<Turn> turns) {
+        forRpo.clear();
+        turns.forEach(turn -> forRpo.put(turn.client(), turn));
+    }
+
+    /**
+     * Takes out those that begin now, in their order.
+     *
+     * @param isAtWork whether the agent of an open job has answered, and is not done
+     * @param silent catalogs whose clients wait: their backups could not be listed
+     */
+    List<Turn> take(
+            RecordView lookup,
+            Turns turns,
+            Instant now,
+            Predicate<UUID> isAtWork,
+            Set<Endpoint> silent) {
+        if (scheduled.isEmpty() && forRpo.isEmpty()) {
+            return List.of();
+        }
+        List<JobRecord> open =
+                lookup.state().openJobs().stream()
+                        .filter(job -> job.kind().equals("backup"))
+                        .toList();
+        List<JobRecord> own =
+                open.stream()
+                        .filter(job -> Scheduler.isOfSchedule(job.id(), job.client()))
+                        .toList();
+        long young = now.minus(CALLED).toEpochMilli() * 1000;
+        int atWork =
+                (int)
+                        own.stream()
+                                .filter(job ->
+                                        job.openedMicros() > young || isAtWork.test(job.id()))
+                                .count();
+        int places = Math.min(PLACES - atWork, MOST_OPEN - own.size());
+        if (places <= 0) {
+            return List.of();
+        }
+        giveUp(lookup, turns);
+        Map<UUID, Turn> ready = new HashMap<>(forRpo);
+        scheduled.values().stream()
+                .filter(turn -> !turn.from().isAfter(now))
+                .forEach(turn -> ready.put(turn.client(), turn));
+        own.forEach(job -> ready.remove(job.client()));
+        Lanes lanes = new Lanes(lookup);
+        List<StartOrder.Backup> waiting =
+                ready.keySet().stream()
+                        .flatMap(id -> lookup.client(id).stream())
+                        .filter(client ->
+                                silent.isEmpty()
+                                        || lookup.now(lookup.catalog(client).address())
+                                                .filter(silent::contains)
+                                                .isEmpty())
+                        .map(lanes::of)
+                        .toList();
+        List<StartOrder.Backup> running =
+                open.stream()
+                        .flatMap(job -> lookup.client(job.client()).stream())
+                        .map(lanes::of)
+                        .toList();
+        List<Turn> begin = new ArrayList<>();
+        for (StartOrder.Backup backup : StartOrder.next(waiting, running, served, places)) {
+            Turn turn = Objects.requireNonNull(ready.get(backup.client()));
+            served.put(backup.owner(), ++starts);
+            forRpo.remove(turn.client());
+            scheduled.remove(turn.client(), turn);
+            turn.window().ifPresent(opened -> tried.put(turn.client(), opened));
+            begin.add(turn);
+        }
+        return begin;
+    }
+
+    /** Lets go of those whose window has closed, and of clients that are backed up no more. */
+    private void giveUp(RecordView lookup, Turns turns) {
+        Site active = lookup.state().epoch().site();
+        int before = scheduled.size();
+        scheduled
+                .values()
+                .removeIf(turn ->
+                        lookup.client(turn.client())
+                                .filter(client ->
+                                        RecordView.unbacked(client.view(), active).isEmpty())
+                                .filter(client -> turn.window().equals(turns.open(client)))
+                                .isEmpty());
+        if (scheduled.size() < before) {
+            LOG.warn(
+                    "{} scheduled backups were not started: their window has closed, or their plan has changed",
+                    before - scheduled.size());
+        }
+    }
+
+    /** The lanes of clients; those of a group are read once. */
+    private static final class Lanes {
+        private record Shared(String storage, AtOnce most) {}
+
+        private final RecordView lookup;
+        private final Map<String, Shared> groups = new HashMap<>();
+
+        Lanes(RecordView lookup) {
+            this.lookup = lookup;
+        }
+
+        StartOrder.Backup of(Client client) {
+            ClientResource view = client.view();
+            Shared shared =
+                    groups.computeIfAbsent(
+                            view.group(),
+                            _ ->
+                                    new Shared(
+                                            "storage " + lookup.device(client).storage(),
+                                            Scheduler.schedule(lookup, client)
+                                                    .map(ScheduleResource::atOnce)
+                                                    .orElse(AtOnce.UNLIMITED)));
+            Endpoint agent =
+                    lookup.state().epoch().site() == Site.DR
+                            ? view.drAddress().orElse(view.address())
+                            : view.address();
+            return new StartOrder.Backup(
+                    client.id(),
+                    view.critical(),
+                    view.owner(),
+                    lookup.state().backedMicros(client.id()).orElse(0L),
+                    Map.of(
+                            "group " + view.group(),
+                            shared.most().perGroup(),
+                            shared.storage(),
+                            shared.most().perStorage(),
+                            "network " + StartOrder.network(agent.host()),
+                            shared.most().perNetwork()));
+        }
+    }
+}
