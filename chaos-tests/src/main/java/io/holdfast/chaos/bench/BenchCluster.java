@@ -84,6 +84,11 @@ final class BenchCluster implements AutoCloseable {
         ground.start(servers);
     }
 
+    /** Has the folder {@code cluster} that init made; whatever else is put there goes with it. */
+    Path folder() {
+        return folder;
+    }
+
     Commands commands() {
         return commands;
     }

@@ -1,8 +1,6 @@
 package io.holdfast.chaos.bench;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.holdfast.chaos.cluster.Commands.CommandFailed;
 import io.holdfast.chaos.cluster.Training;
 import io.holdfast.chaos.fault.FaultUnavailable;
@@ -13,7 +11,6 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -146,32 +143,16 @@ public final class ControlPlaneBench implements Callable<Integer> {
     }
 
     private void print(boolean ok) throws JsonProcessingException {
-        List<String> lines = new ArrayList<>(List.of("", Row.heading()));
-        rows.forEach(row -> lines.add(row.line()));
-        int processors = Runtime.getRuntime().availableProcessors();
-        lines.add(
-                String.format(
-                        Locale.ROOT,
-                        "profile %s; %d processors%s",
-                        profile,
-                        processors,
-                        delay == null ? "" : "; " + delay + " ms each way between the sites"));
-        for (Row row : rows) {
-            row.notes().forEach(note -> lines.add("  " + row.name() + ": " + note));
-        }
-        lines.forEach(json ? System.err::println : System.out::println);
-        if (json) {
-            Map<String, Object> all = new LinkedHashMap<>();
-            all.put("ok", ok);
-            all.put("profile", profile);
-            all.put("processors", processors);
-            all.put("delayMillis", delay);
-            all.put("rows", rows.stream().map(Row::json).toList());
-            System.out.println(
-                    JsonMapper.builder()
-                            .enable(SerializationFeature.INDENT_OUTPUT)
-                            .build()
-                            .writeValueAsString(all));
-        }
+        Map<String, Object> about = new LinkedHashMap<>();
+        about.put("profile", profile);
+        about.put("delayMillis", delay);
+        Row.print(
+                rows,
+                ok,
+                json,
+                "profile "
+                        + profile
+                        + (delay == null ? "" : "; " + delay + " ms each way between the sites"),
+                about);
     }
 }

@@ -1,5 +1,9 @@
 package io.holdfast.chaos.bench;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -22,6 +26,36 @@ record Row(String name, double value, double limit, String unit, String flaw, Li
 
     static String heading() {
         return String.format(Locale.ROOT, "%-54s %16s %20s %6s", "", "measured", "limit", "ratio");
+    }
+
+    /**
+     * Prints the table; as JSON, with the table on standard error.
+     *
+     * @param setting what was measured, in words
+     * @param about the same as members of the JSON object
+     */
+    static void print(
+            List<Row> rows, boolean ok, boolean json, String setting, Map<String, ?> about)
+            throws JsonProcessingException {
+        int processors = Runtime.getRuntime().availableProcessors();
+        List<String> lines = new ArrayList<>(List.of("", heading()));
+        rows.forEach(row -> lines.add(row.line()));
+        lines.add(setting + "; " + processors + " processors");
+        rows.forEach(
+                row -> row.notes().forEach(note -> lines.add("  " + row.name() + ": " + note)));
+        lines.forEach(json ? System.err::println : System.out::println);
+        if (json) {
+            Map<String, Object> all = new LinkedHashMap<>();
+            all.put("ok", ok);
+            all.putAll(about);
+            all.put("processors", processors);
+            all.put("rows", rows.stream().map(Row::json).toList());
+            System.out.println(
+                    JsonMapper.builder()
+                            .enable(SerializationFeature.INDENT_OUTPUT)
+                            .build()
+                            .writeValueAsString(all));
+        }
     }
 
     /** Above 1 when the limit is not kept. */

@@ -31,9 +31,14 @@ final class Writer implements AutoCloseable {
                                 n.id(), RestClient.of(pool, new TlsIdentity(tls), n.rest()).api()));
     }
 
+    /** Whatever else is to be asked of one node. */
+    NodeApi api(String node) {
+        return Objects.requireNonNull(nodes.get(node), node);
+    }
+
     /** One write, at one node. @throws ApiException when it was not accepted */
     Saved<ResourceView> write(String node, ResourceView resource) {
-        return Objects.requireNonNull(nodes.get(node), node).putResource(resource);
+        return api(node).putResource(resource);
     }
 
     /**

@@ -69,6 +69,16 @@ final class ClientCommand {
     /** A client, with the keys that its agents are to get. */
     record Keyed(ResourceView view, ClientKeys keys) {}
 
+    /** Gives the fields of a new client their defaults. */
+    static Map<String, String> completed(
+            Map<String, String> given, String name, ClusterClient cluster) {
+        given.put("address", withPort(given.getOrDefault("address", name)));
+        given.computeIfPresent("drAddress", (_, address) -> withPort(address));
+        given.putIfAbsent("owner", cluster.context().operator());
+        given.putIfAbsent("group", ClusterInit.GROUP);
+        return given;
+    }
+
     /** Adds a client. */
     @Command(
             name = "add",
@@ -80,6 +90,7 @@ final class ClientCommand {
                 "",
                 "Example: holdfast client add db1 --source /etc --source /srv",
                 "         holdfast client add thermostat-7 --method settings",
+                "         holdfast client add --from hosts.csv --source /etc > lines.csv",
                 "         holdfast client add crit --address 10.10.11.22 \\",
                 "             --dr-address 10.50.4.22 --critical --source /home"
             })
@@ -137,17 +148,39 @@ final class ClientCommand {
             }
         }
 
+        // Only with "help" does picocli let the required NAME and --source be left out.
+        @SuppressWarnings("deprecation")
+        @Option(
+                names = "--from",
+                paramLabel = "FILE",
+                help = true,
+                description =
+                        "Add all clients of a CSV file, in the place of NAME. Its first line names the columns: name, and options without their dashes. An option that is given fills the empty cells.")
+        private @Nullable Path from;
+
+        private int addAll(Path file, ClusterClient cluster, Output output) throws Exception {
+            if (!name.isEmpty()) {
+                throw new Problem(
+                        ExitCode.USAGE, "Both NAME and --from say whom to add.", "Leave one out.");
+            }
+            var wishes =
+                    new ClientImport.Wishes(
+                            FieldOptions.given(spec, Kind.CLIENT),
+                            invite,
+                            validity,
+                            clusterDir,
+                            passphraseFile);
+            return new ClientImport(cluster, output, wishes).run(file);
+        }
+
         /** Those of a client, but for those that have a default. */
         static void addFields(CommandSpec command) {
             FieldOptions.add(command, Kind.CLIENT, true, Set.of("address", "owner", "group"));
         }
 
         private static ClientResource client(ClusterClient cluster, CommandSpec spec, String name) {
-            Map<String, String> given = FieldOptions.given(spec, Kind.CLIENT);
-            given.put("address", withPort(given.getOrDefault("address", name)));
-            given.computeIfPresent("drAddress", (_, address) -> withPort(address));
-            given.putIfAbsent("owner", cluster.context().operator());
-            given.putIfAbsent("group", ClusterInit.GROUP);
+            Map<String, String> given =
+                    completed(FieldOptions.given(spec, Kind.CLIENT), name, cluster);
             return ClientResource.of(
                     RecordPlan.change(
                                     new RecordFile.Entry(Kind.CLIENT, name, given, "", 1),
@@ -217,6 +250,9 @@ final class ClientCommand {
 
         @Override
         int run(ClusterClient cluster, Output output) throws Exception {
+            if (from != null) {
+                return addAll(from, cluster, output);
+            }
             Keyed fresh = fresh(cluster, spec, name, passphraseFile);
             ResourceView added = fresh.view();
             ClientKeys keys = fresh.keys();

@@ -46,6 +46,30 @@ final class Enrolment {
                 : byPassphrase(client, domainKey, passphraseFile, true);
     }
 
+    /** What lets this operator add clients to a dedup domain: their own share of it, or one that the passphrase opens. */
+    static DomainShare share(
+            ClusterClient cluster, Resource domainKey, @Nullable Path passphraseFile)
+            throws IOException {
+        DomainKeyResource key = DomainKeyResource.of(domainKey);
+        Optional<DomainShare> own = DomainShare.load(cluster.context().identity(), key.domain());
+        if (passphraseFile == null && own.isPresent()) {
+            return own.get();
+        }
+        char[] passphrase = Passphrases.read(passphraseFile, false);
+        try {
+            return DomainShare.of(key.domain(), DomainSecret.open(key, passphrase));
+        } catch (WrongPassphrase e) {
+            throw new Problem(
+                    ExitCode.FAILED,
+                    "The passphrase does not open domain key "
+                            + domainKey.name()
+                            + "; no client was added.",
+                    "Use the passphrase that init was given.");
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
+    }
+
     record Enrolled(Saved<ResourceView> stored, List<Path> folders) {}
 
     static String start(List<Path> folders) {

@@ -40,13 +40,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Invites agents, nodes and operators: makes a token, seals a parcel under it, and writes the invitation (ADR 12). */
 final class Inviting {
     private final ClusterClient cluster;
     private final Duration valid;
     private final Revocations revocations;
-    private final List<ResourceView> open;
+    private final Map<String, ResourceView> open = new HashMap<>();
+
+    // These two are made once, however many are invited.
+    private @Nullable String archiveDigest;
+    private @Nullable Map<Endpoint, String> knownStorages;
+
     private final SecureRandom random = new SecureRandom();
     private final Instant now = InstantSource.system().instant().truncatedTo(ChronoUnit.SECONDS);
 
@@ -54,11 +60,12 @@ final class Inviting {
         this.cluster = cluster;
         this.valid = validity.time();
         this.revocations = Revoking.known(cluster);
-        this.open = cluster.read(api -> api.resources(Resource.Type.INVITATION.word()));
+        cluster.read(api -> api.resources(Resource.Type.INVITATION.word()))
+                .forEach(one -> open.put(one.name(), one));
     }
 
     private Optional<ResourceView> before(String name) {
-        return open.stream().filter(r -> r.name().equals(name)).findFirst();
+        return Optional.ofNullable(open.get(name));
     }
 
     /** The invitation of that name, if nobody has come with it. */
@@ -127,6 +134,17 @@ final class Inviting {
      * @param sites of these, each at which it has an address
      */
     Saved<Agents> agents(ResourceView read, ClientKeys keys, List<Site> sites) throws IOException {
+        Draft draft = draft(read, keys, sites);
+        Saved<List<ResourceView>> saved =
+                cluster.write(api -> api.change(new Requests.Changes(draft.writes(), List.of())));
+        return saved.with(new Agents(saved.result().getFirst(), draft.lines()));
+    }
+
+    /** A client and the invitations of its agents, to be written in this order; and the lines that work then. */
+    record Draft(List<ResourceView> writes, List<JoinLine> lines) {}
+
+    /** What {@link #agents} writes. */
+    Draft draft(ResourceView read, ClientKeys keys, List<Site> sites) throws IOException {
         ClientResource client = ClientResource.of(read.toResource());
         List<ResourceView> writes =
                 new ArrayList<>(
@@ -154,7 +172,9 @@ final class Inviting {
                             .with(Invitation.SITE, site.word());
             if (archive.isPresent()) {
                 invitation =
-                        invitation.with(Invitation.SCRIPT, JoinLine.script(token, archive.get()));
+                        invitation.with(
+                                Invitation.SCRIPT,
+                                JoinLine.script(token, archive.get(), digest(archive.get())));
             }
             writes.add(view(invitation, token));
             lines.add(
@@ -165,9 +185,14 @@ final class Inviting {
                                     + (site == Site.DR ? ", its stand-in at DR" : "")
                                     + ", as root"));
         }
-        Saved<List<ResourceView>> saved =
-                cluster.write(api -> api.change(new Requests.Changes(writes, List.of())));
-        return saved.with(new Agents(saved.result().getFirst(), lines));
+        return new Draft(writes, lines);
+    }
+
+    private String digest(Path archive) throws IOException {
+        if (archiveDigest == null) {
+            archiveDigest = Token.digest(archive);
+        }
+        return archiveDigest;
     }
 
     /** A stand-in often lives on DR's server, whose storage may have the agents' usual port. */
@@ -184,6 +209,13 @@ final class Inviting {
 
     /** The storages of both sites, each with the device that it owns. */
     private Map<Endpoint, String> storages() {
+        if (knownStorages == null) {
+            knownStorages = readStorages();
+        }
+        return knownStorages;
+    }
+
+    private Map<Endpoint, String> readStorages() {
         return cluster.read(api -> {
             Map<Endpoint, Endpoint> atDr = new HashMap<>();
             api.resources(Resource.Type.REPLICATION.word()).stream()

@@ -52,9 +52,9 @@ record JoinLine(String invitation, String where, String line, String token, Stri
                 + "' | sh \"$f\"";
     }
 
-    /** The script that fetches exactly this archive. */
-    static String script(Token token, Path archive) throws IOException {
-        return installing("join.sh", archive)
+    /** The script that fetches exactly this archive, which has this digest. */
+    static String script(Token token, Path archive, String digest) throws IOException {
+        return installing("join.sh", digest)
                 .replace(
                         "{{urls}}",
                         token.doors().stream()
@@ -66,7 +66,7 @@ record JoinLine(String invitation, String where, String line, String token, Stri
     /** Fills an empty file with a script that has the token, and with the archive that it installs. */
     void writeBootstrap(Path archive, Path file) throws IOException {
         String script =
-                installing("bootstrap.sh", archive)
+                installing("bootstrap.sh", Token.digest(archive))
                         .replace("{{bytes}}", Long.toString(Files.size(archive)))
                         .replace("{{until}}", until)
                         .replace("{{token}}", token)
@@ -78,9 +78,9 @@ record JoinLine(String invitation, String where, String line, String token, Stri
     }
 
     /** A script that obtains the archive, and then the one that installs it. */
-    private static String installing(String obtains, Path archive) throws IOException {
+    private static String installing(String obtains, String digest) throws IOException {
         return (resource(obtains) + resource("install.sh"))
-                .replace("{{sha256}}", Token.digest(archive));
+                .replace("{{sha256}}", digest);
     }
 
     private static String resource(String name) throws IOException {

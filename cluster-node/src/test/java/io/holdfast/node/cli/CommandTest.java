@@ -1580,6 +1580,40 @@ class CommandTest {
     }
 
     @Test
+    void clientsAreAddedFromATableAllOrNone() throws IOException {
+        Path hosts =
+                Files.writeString(
+                        cluster.resolve("hosts.csv"),
+                        "name,group,dr-address\nh1,,h1.dr\nh2,nowhere,\n");
+        String[] add = {
+            "client",
+            "add",
+            "--from",
+            hosts.toString(),
+            "--source",
+            "/etc",
+            "--passphrase-file",
+            passphrase.toString()
+        };
+        Result wrong = asked(add);
+        assertThat(wrong.code()).isEqualTo(ExitCode.USAGE);
+        assertThat(wrong.err()).contains("hosts.csv:3", "nowhere");
+        assertThat(LOCAL.resources).noneMatch(r -> r.name().equals("h1"));
+
+        Files.writeString(hosts, "name,dr-address\nh1,h1.dr\nh2,\n");
+        Result added = asked(add);
+        assertThat(added.code()).as(added.err()).isZero();
+        assertThat(added.out().lines().map(line -> line.split(",", 2)[0]))
+                .containsExactly(
+                        "invitation", "client/h1/local", "client/h1/dr", "client/h2/local");
+
+        Files.writeString(hosts, "name\nh1\nh3\n");
+        Result again = asked(add);
+        assertThat(again.out()).contains("client/h3/local").doesNotContain("client/h1");
+        assertThat(again.err()).contains("1 that were there");
+    }
+
+    @Test
     void piecesAreListedWithoutASilentCatalogWhichIsNamed() {
         LOCAL.silentCatalog = true;
         DR.silentCatalog = true;

@@ -49,6 +49,7 @@ import io.holdfast.node.people.IdToken;
 import io.holdfast.node.people.Marks;
 import io.holdfast.node.people.MockProvider;
 import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.recordfile.HostsFile;
 import io.holdfast.node.recordfile.RecordFile;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.stores.RecordCopy;
@@ -732,6 +733,13 @@ final class Targets {
                 "bucket-settings",
                 BucketSettings::parse,
                 "holdfastBucket 1\nlocation s3://backups/a/b\nregion eu-1\ntailSeconds 300\ncacheBytes 0\nscrubDays 90\nendpoint https://[::1]:9000\ncredentials /etc/key\n");
+        file(
+                "hosts-file",
+                Files.writeString(
+                        home.resolve("hosts.csv"),
+                        "name,source,critical\r\ndb1,\"/a,\"\"b;/c\",true\r\n"),
+                file -> HostsFile.parse("hosts.csv", Files.readString(file)),
+                Set.of(ConfigException.class, IOException.class));
         text("alert-book", OwnBook::parse, "{\"messages\":2,\"open\":{\"no-leader: cluster\":17}}");
         text("alert-hook", AlertSecret.Hook::parse, "https://example.org:8443/a?b=c\nBearer x");
         file(
