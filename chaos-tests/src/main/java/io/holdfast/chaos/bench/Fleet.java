@@ -44,13 +44,12 @@ final class Fleet implements AutoCloseable {
         StringBuilder table =
                 new StringBuilder("name,address,dr-address,source,owner,critical,group\n");
         for (int n = 0; n < size; n++) {
-            Path tree =
-                    Files.createDirectories(folder.resolve("trees").resolve(name(n)).resolve("etc"))
-                            .getParent();
+            Path tree = folder.resolve("trees").resolve(name(n));
+            Files.createDirectories(tree.resolve("etc"));
             for (int file = 0; file < 5; file++) {
                 TreeChanges.writeRandom(
                         tree.resolve(file < 2 ? "" : "etc").resolve("file" + file),
-                        500L + 900 * file,
+                        500L + 900L * file,
                         5L * n + file);
             }
             String host = n / 100 + "." + (n % 100 + 1) + ":3456";

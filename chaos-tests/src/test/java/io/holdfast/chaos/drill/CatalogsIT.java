@@ -1,6 +1,5 @@
 package io.holdfast.chaos.drill;
 
-import java.nio.file.StandardOpenOption;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chaos.cluster.ClusterProcesses;
@@ -15,6 +14,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
@@ -68,13 +68,25 @@ class CatalogsIT {
     /** Three nodes at local and a quorum of DR; a catalog is added while they run. */
     private void begin() throws Exception {
         Path cluster = folder.resolve("cluster");
-        passphrase = Files.writeString(folder.resolve("passphrase"), "correct horse battery staple\n");
+        passphrase =
+                Files.writeString(folder.resolve("passphrase"), "correct horse battery staple\n");
         launch = new Launch(processes, cluster);
         holdfast = new Commands(new InProcess(), _ -> {}, cluster);
-        holdfast.init("p2", passphrase, "--local", "127.61.1.44," + SE_HOST + ",127.61.1.47", "--device", "127.61.1.45", "--dr", "127.61.2.4,127.61.2.5,127.61.2.6");
+        holdfast.init(
+                "p2",
+                passphrase,
+                "--local",
+                "127.61.1.44," + SE_HOST + ",127.61.1.47",
+                "--device",
+                "127.61.1.45",
+                "--dr",
+                "127.61.2.4,127.61.2.5,127.61.2.6");
         for (String node : List.of("l1", "l2", "l3", "d1", "d2", "d3")) {
             // On a busy machine they would elect again and again.
-            Files.writeString(new Programs(cluster).serverConfig(node), "raft:\n  electionMinMillis: 4000\n  electionMaxMillis: 6000\n", StandardOpenOption.APPEND);
+            Files.writeString(
+                    new Programs(cluster).serverConfig(node),
+                    "raft:\n  electionMinMillis: 4000\n  electionMaxMillis: 6000\n",
+                    StandardOpenOption.APPEND);
         }
         for (String node : List.of("l1", "l2", "l3", "d1", "d2")) {
             launch.server(node);
@@ -189,7 +201,7 @@ class CatalogsIT {
                         && holdfast.status().replication().equals("SYNC"));
         processes.kill(LOCAL);
         var _ = holdfast.failover();
- launch.server("d3"); // a switchover needs every node of the site that it leaves
+        launch.server("d3"); // a switchover needs every node of the site that it leaves
         assertThat(holdfast.pieces()).hasSize(4);
         restores("web", "db", "at-dr");
         UUID atDr = backup("db");
@@ -198,7 +210,9 @@ class CatalogsIT {
         }
         awaitListed(2, 3, 5);
         await(() -> holdfast.reconcile().state().equals("DONE"));
- await(() -> holdfast.status().members().stream().allMatch(m -> m.reachable() && m.appliedIndex() > 0));
+        await(() ->
+                holdfast.status().members().stream()
+                        .allMatch(m -> m.reachable() && m.appliedIndex() > 0));
         var _ = holdfast.switchover("local");
         await(() -> holdfast.status().site().equals("local") && holdfast.say("pieces").exit() == 0);
         assertThat(origins()).hasSize(5).containsEntry(atDr, "se");

@@ -319,6 +319,11 @@ public final class Scheduler {
         try {
             start.accept(new Requests.Backup(turn.client().toString(), null, turn.level(), job));
         } catch (ApiException e) {
+            if (e.kind() == ApiException.Kind.UNAVAILABLE
+                    || e.kind() == ApiException.Kind.UNKNOWN) {
+                led = null; // as after an election: the next round finds in the record who has no
+                // job
+            }
             LOG.warn(
                     "Scheduled backup of {} was not started: {}",
                     lookup.client(turn.client()).orElseThrow().view().name(),

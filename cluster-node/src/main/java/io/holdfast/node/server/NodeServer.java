@@ -66,6 +66,7 @@ import io.holdfast.node.service.Metrics;
 import io.holdfast.node.service.NodeService;
 import io.holdfast.node.service.OwnerFacts;
 import io.holdfast.node.service.PeopleService;
+import io.holdfast.node.service.PieceLists;
 import io.holdfast.node.service.Status;
 import io.holdfast.node.site.GroupWatch;
 import io.holdfast.node.site.NodeSiteHandler;
@@ -585,7 +586,8 @@ final class NodeServer implements AutoCloseable {
         care.ifPresent(StoreCare::start);
         certificates.start(controller.tempo());
         own(clerk).start(controller.tempo());
-        List<Object> parts = new ArrayList<>(List.of(api, api.catalogs()));
+        List<Object> parts = new ArrayList<>(List.of(api));
+        parts.add(new PieceLists(api.serving(), log, peers, protector, status));
         parts.add(new DisasterService(log, watch, controller, mbrFile::current, clock));
         parts.add(finder);
         parts.add(new GroupRestoreService(api.serving(), log, peers, clock));

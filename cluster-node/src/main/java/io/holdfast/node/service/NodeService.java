@@ -7,7 +7,6 @@ import io.holdfast.node.api.AlertApi.AlertTrial;
 import io.holdfast.node.api.AlertApi.AlertTried;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
-import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.CoreApi;
@@ -308,12 +307,6 @@ public final class NodeService implements CoreApi {
     @Override
     public List<PieceView> pieces(Requests.PieceFilter filter) {
         return serving.read(leader -> leader.pieces(filter), () -> pieces.pieces(filter));
-    }
-
-    /** All catalogs as one. */
-    public CatalogApi catalogs() {
-        return filter ->
-                serving.read(leader -> leader.listPieces(filter), () -> pieces.list(filter));
     }
 
     @Override

@@ -2,7 +2,9 @@ package io.holdfast.node.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.Requests;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.view.Needs.Fact;
@@ -70,19 +72,20 @@ class FleetSchedulerTest {
 
     private Scheduler leader() {
         Scheduler next = new Scheduler(() -> cluster.state(), () -> now);
-        next.startsWith(backup -> {
-            cluster.pass(Duration.ofMillis(Math.max(0, now.toEpochMilli() - cluster.now() / 1000)));
-            RecordView.Client client = cluster.lookup().client(backup.client());
-            UUID job = backup.operation();
-            begun.add(
-                    cluster.open(
-                            JobPlanner.backup(
-                                    cluster.lookup(), client, job, JobPlanner.pieceFor(job)),
-                            "backup",
-                            client.id(),
-                            backup.level()));
-        });
+        next.startsWith(this::open);
         return next;
+    }
+
+    private void open(Requests.Backup backup) {
+        cluster.pass(Duration.ofMillis(Math.max(0, now.toEpochMilli() - cluster.now() / 1000)));
+        RecordView.Client client = cluster.lookup().client(backup.client());
+        UUID job = backup.operation();
+        begun.add(
+                cluster.open(
+                        JobPlanner.backup(cluster.lookup(), client, job, JobPlanner.pieceFor(job)),
+                        "backup",
+                        client.id(),
+                        backup.level()));
     }
 
     private void run(Duration time, boolean jobsEnd) {
@@ -169,6 +172,18 @@ class FleetSchedulerTest {
     }
 
     @Test
+    void aStartThatMeetsAnElectionIsTriedAgain() {
+        scheduler.startsWith(_ -> {
+            throw new ApiException(ApiException.Kind.UNAVAILABLE, "nobody leads", "wait");
+        });
+        run(Duration.ofSeconds(10), true);
+        scheduler.startsWith(this::open);
+        run(Duration.ofMinutes(1), true);
+
+        assertThat(begun).hasSize(40);
+    }
+
+    @Test
     void whatSomebodyHasCancelledIsNotStartedAgain() {
         plan(Map.of("perGroup", "1"));
         run(Duration.ofSeconds(10), false);
@@ -197,7 +212,7 @@ class FleetSchedulerTest {
         assertThat(begun).hasSize(40);
     }
 
-    /** 20,000 jobs of one busy client have pushed all others out of the record. */
+    /** 20,000 jobs of other clients have pushed all others out of the record. */
     @Test
     @Tag("slow")
     void aNewLeaderDoesNotRepeatWhatTheRecordHasForgotten() {
@@ -209,7 +224,7 @@ class FleetSchedulerTest {
                             Uuid7.of(now.toEpochMilli() + n, 1, 1),
                             Optional.empty(),
                             busy.job().pairs());
-            cluster.end(cluster.open(job, "restore", busy.client(), ""), JobState.FAILED, "");
+            cluster.end(cluster.open(job, "restore", new UUID(7, n), ""), JobState.FAILED, "");
         }
         assertThat(cluster.state().jobsOf(begun.getLast().client())).isEmpty();
 
