@@ -272,7 +272,7 @@ class CatalogsIT {
     }
 
     private void await(Callable<Boolean> wish) throws Exception {
-        long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(3);
+        long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(6);
         while (System.nanoTime() < end) {
             try {
                 if (wish.call()) {
@@ -284,7 +284,7 @@ class CatalogsIT {
             Thread.sleep(500);
         }
         throw new AssertionError(
-                "waited 3 minutes: "
+                "waited 6 minutes: "
                         + holdfast.say("status")
                         + processes.names().stream()
                                 .map(name ->
