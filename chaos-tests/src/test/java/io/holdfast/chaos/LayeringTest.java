@@ -3,6 +3,7 @@ package io.holdfast.chaos;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -576,8 +577,13 @@ class LayeringTest {
                                                         "io.holdfast.node.rest",
                                                         "io.holdfast.node.init",
                                                         "io.holdfast.agent.tls",
-                                                        in("standard")))))
-                .because("a benchmark is an operator's REST client; it sees no server's inside")
+                                                        in("standard"))))
+                                .and(
+                                        not(
+                                                nameMatching(
+                                                        "io.holdfast.agent.Agent(Main|Config)([$].*)?"))))
+                .because(
+                        "a benchmark is an operator's REST client, and may start agents; it sees no server's inside")
                 .check(product);
         noClasses()
                 .that()
