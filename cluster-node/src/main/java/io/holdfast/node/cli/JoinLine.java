@@ -79,8 +79,7 @@ record JoinLine(String invitation, String where, String line, String token, Stri
 
     /** A script that obtains the archive, and then the one that installs it. */
     private static String installing(String obtains, String digest) throws IOException {
-        return (resource(obtains) + resource("install.sh"))
-                .replace("{{sha256}}", digest);
+        return (resource(obtains) + resource("install.sh")).replace("{{sha256}}", digest);
     }
 
     private static String resource(String name) throws IOException {
