@@ -1,6 +1,7 @@
 package io.holdfast.agent.files;
 
 import io.holdfast.agent.DurableFile;
+import io.holdfast.agent.MountTurns;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.OwnFiles;
@@ -14,9 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -36,9 +35,6 @@ record Volume(Path home, String name, String what, String type, List<String> opt
 
     private static final Logger log = LoggerFactory.getLogger(Volume.class);
     private static final Duration LIMIT = Duration.ofMinutes(10);
-
-    /** By mount point. */
-    private static final Map<Path, Semaphore> TURNS = new ConcurrentHashMap<>();
 
     /** @throws JobFailed when the file does not list it */
     static Volume named(Path home, String name) throws IOException {
@@ -92,7 +88,7 @@ record Volume(Path home, String name, String what, String type, List<String> opt
 
     /** Waits until no other job uses it. */
     Turn take(JobMonitor monitor) throws IOException {
-        Semaphore free = TURNS.computeIfAbsent(mountPoint(), _ -> new Semaphore(1, true));
+        Semaphore free = MountTurns.of(mountPoint());
         try {
             while (!free.tryAcquire(200, TimeUnit.MILLISECONDS)) {
                 monitor.checkCancelled();
