@@ -64,6 +64,7 @@ public final class Follower {
         // A page that keeps to other systems than the ledger knows has passed over jobs that nobody
         // would fetch.
         if (!page.roster().equals(place.roster())) {
+            level = Instant.EPOCH;
             ledger.follow(feed.roster());
             return true;
         }

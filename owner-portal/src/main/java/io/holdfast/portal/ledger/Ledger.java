@@ -30,6 +30,9 @@ import org.flywaydb.core.Flyway;
  * read. All calls block.
  */
 public final class Ledger implements AutoCloseable {
+    /** So many systems catch up one by one in any case. */
+    static final int ONE_BY_ONE = 100;
+
     private static final int CONNECTIONS = 4;
     private static final int SYSTEMS_AT_ONCE = 200;
 
@@ -145,7 +148,8 @@ public final class Ledger implements AutoCloseable {
         return read(() -> tables.getById(Place.ID));
     }
 
-    /** From now on pages keep to these systems. Of a new one, and one that is to be kept longer, the cursor has passed jobs over. */
+    /** From now on pages keep to these systems. Of a new one, and one that is to be kept longer, the cursor has passed jobs over.
+     * Where that is so of very many, and of most, the cursor begins anew: that is quicker than to ask for each. */
     void follow(FeedApi.Roster roster) {
         boolean hasBegun = !place().place().isEmpty();
         Map<Long, Tables.Followed> known = new HashMap<>();
@@ -167,6 +171,10 @@ public final class Ledger implements AutoCloseable {
             known.values().stream()
                     .filter(old -> old.standing() != Tables.LEFT)
                     .forEach(old -> tables.stand(old.systemId(), Tables.LEFT));
+            if (tables.behind().size() > Math.max(ONE_BY_ONE, roster.systems().size() / 2)) {
+                tables.levelAll();
+                tables.place("");
+            }
         });
     }
 

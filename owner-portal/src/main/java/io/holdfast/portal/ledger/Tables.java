@@ -62,6 +62,9 @@ interface Tables extends GenericRepository<Place, Integer> {
     @Query("UPDATE followed SET standing = :standing WHERE system_id = :system")
     void stand(long system, int standing);
 
+    @Query("UPDATE followed SET standing = " + LEVEL + " WHERE standing = " + BEHIND)
+    void levelAll();
+
     @Query(
             "SELECT COUNT(*) FROM run WHERE system_id = :system AND epoch_day = :day AND job_id = :job AND outcome >= :outcome")
     long known(long system, long day, long job, int outcome);

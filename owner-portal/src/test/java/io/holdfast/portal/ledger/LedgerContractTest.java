@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -167,5 +168,17 @@ abstract class LedgerContractTest {
         owned.put(LAB, 732);
         assertThat(level(LAB).good()).isEqualTo(9);
         assertThat(follower.isComplete(List.of(PAYROLL, LAB))).isTrue();
+    }
+
+    @Test
+    void whenMostSystemsAreNewTheFeedIsReadAgain() {
+        tell(PAYROLL, 1, 0, FeedApi.Outcome.GOOD);
+        tell(7, 2, 0, FeedApi.Outcome.GOOD);
+        level(PAYROLL);
+        LongStream.rangeClosed(0, Ledger.ONE_BY_ONE).forEach(system -> owned.put(system, 366));
+        follower.round();
+        assertThat(ledger.behind()).isEmpty();
+        assertThat(follower.isComplete(List.of(7L))).isFalse();
+        assertThat(List.of(level(7).good(), level(PAYROLL).good())).containsOnly(1L);
     }
 }
