@@ -132,6 +132,7 @@ class PeopleTest {
             sessionsEnd();
             aTokenHasItsScope(admin);
             singleSignOn();
+            aPortalIsRenewed();
             String spare = aCodeIsUsedOnce(admin);
             assertThat(holdfast("certificates renew --passphrase-file @secret"))
                     .contains("operator/admin");
@@ -282,6 +283,22 @@ class PeopleTest {
         }
         assertThat(new Browser().get(LOCAL + "/login/sso").body())
                 .contains("it is not reached", "name=\"password\"");
+    }
+
+    private void aPortalIsRenewed() throws Exception {
+        String add =
+                "portal add main --address portal.example --passphrase-file @secret --folder @";
+        holdfast(add + "old");
+        holdfast(add + "new --renew");
+        assertThat(holdfast("portal list"))
+                .containsOnlyOnce("main")
+                .contains(
+                        TlsMaterial.load(folder.resolve("new/identity"))
+                                .chain()
+                                .getFirst()
+                                .getNotAfter()
+                                .toInstant()
+                                .toString());
     }
 
     private static String trip(Browser browser, MockProvider provider, Map<String, Object> claims)
