@@ -6,6 +6,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.standard.Identifier;
 import io.holdfast.standard.PolicyResource.GreenAt;
 import io.holdfast.standard.Uuid7;
 import java.security.SecureRandom;
@@ -345,8 +346,21 @@ final class Jobs {
         return word.substring(0, 1).toUpperCase(Locale.ROOT) + word.substring(1);
     }
 
+    private static boolean isDryRun(JobView job) {
+        return job.kind().equals("restore")
+                && job.identifiers().stream()
+                        .anyMatch(pair ->
+                                Identifier.parse(pair.output().logical())
+                                        .params()
+                                        .contains(new Identifier.Param.Positional("dry-run")));
+    }
+
     private static String title(JobView job) {
-        return ("full".equals(job.level()) ? "Full " + job.kind() : capitalized(job.kind()))
+        return capitalized(
+                        (isDryRun(job)
+                                        ? "dry run of a "
+                                        : "full".equals(job.level()) ? "full " : "")
+                                + job.kind())
                 + (job.kind().equals("restore") ? " to " : " of ")
                 + job.clientName()
                 + ": "
