@@ -156,7 +156,7 @@ public final class Hooks {
     public void requireOwn(String name) throws IOException {
         BackupRules.requireProgram(name);
         Path program = folder.resolve(name);
-        if (!Files.isRegularFile(program) || !Files.isExecutable(program)) {
+        if (!Files.isRegularFile(program)) {
             throw new IOException(
                     "There is no program "
                             + name
@@ -167,6 +167,7 @@ public final class Hooks {
                             + " may run. Put it there, or correct the "
                             + namer);
         }
+        OwnFiles.requireExecutable(program);
         for (Path path : new Path[] {folder, program.toRealPath()}) {
             if (!OwnFiles.isOwn(path)) {
                 throw new IOException(

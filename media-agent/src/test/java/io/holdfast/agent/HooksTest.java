@@ -90,7 +90,7 @@ class HooksTest {
         program("open", "rwxrwxr-x", "echo ran");
         assertThatThrownBy(() -> run("open", LONG)).hasMessageContaining("chmod go-w");
         program("none", "rw-r--r--", "echo ran");
-        assertThatThrownBy(() -> run("none", LONG)).hasMessageContaining("no program none");
+        assertThatThrownBy(() -> run("none", LONG)).hasMessageContaining("chmod +x");
         assertThatThrownBy(() -> run("missing", LONG)).hasMessageContaining("no program missing");
         program("good", "rwxr-xr-x", "echo ran");
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));

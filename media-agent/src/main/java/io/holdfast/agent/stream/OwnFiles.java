@@ -31,6 +31,14 @@ public final class OwnFiles {
         }
     }
 
+    /** Refuses a program that is there, but that this process may not run. */
+    public static void requireExecutable(Path file) throws JobFailed {
+        if (!Files.isExecutable(file)) {
+            throw new JobFailed(
+                    "The program %s is not executable. Do: chmod +x %s".formatted(file, file));
+        }
+    }
+
     /** The lines of such a file that say something, stripped; none when it is not there. */
     public static List<String> lines(Path file, Path top) throws IOException {
         if (!Files.exists(file)) {
@@ -55,11 +63,12 @@ public final class OwnFiles {
         }
         Path folder = top.resolve(name);
         Path file = folder.resolve(role);
-        if (!Files.isRegularFile(file) || !Files.isExecutable(file)) {
+        if (!Files.isRegularFile(file)) {
             throw new JobFailed(
                     "There is no program %s, so this client does not allow that. To allow it, put one there"
                             .formatted(file));
         }
+        requireExecutable(file);
         require(file, top);
         return Program.of(name + "/" + role, List.of(file.toString())).in(folder);
     }
