@@ -32,6 +32,13 @@ import java.util.stream.Stream;
  */
 record PgBaseMethod(String version, Path home) implements StreamMethod {
     private static final String BASE = "base.tar";
+
+    /** Where a restored data folder has the files of {@link PgConfig}. No server reads them there. */
+    private static final String ORIGINAL_CONFIG = "original-config";
+
+    /** Of a copy that has no settings: not the usual one, on which clients look for the original. */
+    private static final int SPARE_PORT = 15432;
+
     private static final Duration POLL = Duration.ofMillis(200);
 
     /** For the server to archive its last segment: two minutes. */
@@ -107,6 +114,7 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
                                     "--no-manifest"));
             slot.finish();
         }
+        PgConfig.add(postgres, dump);
         if (archive.isEmpty()) {
             monitor.say(
                     "logs",
@@ -231,11 +239,8 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
                     logs.feed(name, writer(server, folder.resolve("pg_wal").resolve(name)));
                 }
             }
-            // Debian keeps these in /etc.
-            addMissing(server, folder.resolve("pg_hba.conf"), "local all all peer\n", monitor);
-            for (String name : List.of("pg_ident.conf", "postgresql.conf", "recovery.signal")) {
-                addMissing(server, folder.resolve(name), "", monitor);
-            }
+            String configured = configure(server, folder, base);
+            addMissing(server, folder.resolve("recovery.signal"), "", monitor);
             run(server, monitor, "rm", "--force", folder.resolve("standby.signal").toString());
             String programs =
                     programs(
@@ -245,11 +250,51 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
             run(server, monitor, "sync", "--file-system", folder.toString());
             restoring.done();
             return told
-                    + ", and stopped. As its owner, start it with: "
+                    + ", and stopped"
+                    + configured
+                    + ". As its owner, start it with: "
                     + programs
                     + "pg_ctl start -D "
                     + folder;
         }
+    }
+
+    /**
+     * Gives a folder the files without which no server starts. Those of the original are put aside: they name its data folder,
+     * its port and its archive.
+     *
+     * @return what the outcome says of it
+     */
+    private static String configure(Server server, Path folder, Stored base) throws IOException {
+        JobMonitor monitor = base.monitor();
+        String told = "";
+        if (addMissing(
+                server,
+                folder.resolve("postgresql.conf"),
+                "port = " + SPARE_PORT + "\n",
+                monitor)) {
+            told += ". Its postgresql.conf is new, and says only port = " + SPARE_PORT;
+        }
+        if (addMissing(server, folder.resolve("pg_hba.conf"), "local all all peer\n", monitor)) {
+            told += ". Its pg_hba.conf is new, and lets in local users only";
+        }
+        addMissing(server, folder.resolve("pg_ident.conf"), "", monitor);
+        List<String> names = PgConfig.names(base);
+        if (names.isEmpty()) {
+            if (!told.isEmpty()) {
+                monitor.warn(
+                        "This backup lacks the configuration that lay outside the data folder. Restore it from a backup of its own folder, as /etc/postgresql");
+            }
+            return told;
+        }
+        Path aside = folder.resolve(ORIGINAL_CONFIG);
+        run(server, monitor, "install", "--directory", "--mode=700", aside.toString());
+        for (String name : names) {
+            base.feed(PgConfig.PREFIX + name, writer(server, aside.resolve(name)));
+        }
+        return told
+                + ". The original's %s are in %s, and not in use: take over what you need, but not data_directory or other paths of the original"
+                        .formatted(String.join(", ", names), aside);
     }
 
     private static Program tool(Server server, String name) {
@@ -266,11 +311,14 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
         return tool(server, "dd").and("of=" + file, "bs=1M", "status=none");
     }
 
-    private static void addMissing(Server server, Path file, String content, JobMonitor monitor)
+    /** Answers whether the file was missing. */
+    private static boolean addMissing(Server server, Path file, String content, JobMonitor monitor)
             throws IOException {
-        if (!Files.exists(file)) {
+        boolean missing = !Files.exists(file);
+        if (missing) {
             writer(server, file).text(monitor, content);
         }
+        return missing;
     }
 
     /** The folder of the server's programs, with a slash; empty where they are found without. */
