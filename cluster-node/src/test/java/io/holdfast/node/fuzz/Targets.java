@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.holdfast.agent.AgentConfig;
+import io.holdfast.agent.database.MariaDbEvents;
 import io.holdfast.agent.database.MariaDbScript;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.files.FileCache;
@@ -181,6 +182,7 @@ final class Targets {
                 ALTER DATABASE `shop` COLLATE x ;
                 DELIMITER ;;
                 /*!50003 CREATE*/ /*!50017 DEFINER=`a`@`b`*/ /*!50003 TRIGGER shop.t FOR EACH ROW */;;
+                /*!50106 CREATE*/ /*!50106 EVENT `e` ON SCHEDULE EVERY 1 DAY ENABLE DO DO 1 */ ;;
                 """;
         targets.add(
                 new Target(
@@ -188,7 +190,12 @@ final class Targets {
                         List.of(dump.getBytes(StandardCharsets.UTF_8)),
                         Optional.empty(),
                         bytes ->
-                                MariaDbScript.of(new ByteArrayInputStream(bytes), "shop", false)
+                                MariaDbScript.of(
+                                                MariaDbEvents.inDump(
+                                                        new ByteArrayInputStream(bytes),
+                                                        MariaDbEvents.Change.DISABLE),
+                                                "shop",
+                                                false)
                                         .readAllBytes(),
                         Set.of()));
     }

@@ -169,7 +169,10 @@ record Binlogs(MariaDb server, Path folder) {
                                 "--database=" + chosen,
                                 "-");
                 try (InputStream statements = choosing.output(monitor, logs.open(name))) {
-                    guest.client(copy).run(monitor, new Lines(statements, Binlogs::played));
+                    guest.client(copy)
+                            .run(
+                                    monitor,
+                                    MariaDbEvents.inLog(new Lines(statements, Binlogs::played)));
                 }
             }
             try (InputStream statements =

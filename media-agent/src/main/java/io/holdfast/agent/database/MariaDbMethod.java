@@ -2,6 +2,7 @@ package io.holdfast.agent.database;
 
 import static io.holdfast.agent.database.MariaDb.quoted;
 
+import io.holdfast.agent.database.MariaDbEvents.Change;
 import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
@@ -53,7 +54,22 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     @Override
     public Dumping dump(Identifier input) {
         String database = database(input);
-        return dump -> dump(server(input), database, dump);
+        return dump -> {
+            try {
+                dump(server(input), database, dump);
+            } catch (JobFailed e) {
+                throw withNextStep(e);
+            }
+        };
+    }
+
+    private static JobFailed withNextStep(JobFailed failure) {
+        String said = String.valueOf(failure.getMessage());
+        return said.contains("references invalid table") || said.contains("as a definer")
+                ? new JobFailed(
+                        said
+                                + ". No dump can be made while a view is broken: mend it with CREATE OR REPLACE VIEW, or drop it, and back up again")
+                : failure;
     }
 
     @Override
@@ -85,6 +101,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         JobMonitor monitor = dump.monitor();
         dump.note("name", database);
         dump.note("collation", server.sql(monitor, database, "SELECT @@collation_database"));
+        var _ = new MariaDbCaveats(server, database, monitor).floats();
         Program dumper =
                 server.dumper()
                         .and(
@@ -141,6 +158,9 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                     "This backup is another client's: it can be restored only under a new name, and without --until,"
                             + " because logs can write to any database. Nothing was restored");
         }
+        if (exists) {
+            MariaDbSwap.requireNoKeysInto(server, database, monitor);
+        }
         Stored base = Logs.base(stored, until);
         String collation = Restoring.word(base, "collation");
         String original =
@@ -158,16 +178,26 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             // would.
             String fresh = stored.foreign() ? database : restoring.name("new");
             create(server, fresh, collation, restoring);
-            InputStream script = MariaDbScript.of(base.open(DUMP), original, !stored.foreign());
+            InputStream script =
+                    MariaDbScript.of(
+                            MariaDbEvents.inDump(
+                                    base.open(DUMP),
+                                    stored.foreign() ? Change.DISABLE : Change.PARK),
+                            original,
+                            !stored.foreign());
+            boolean renamed = !database.equals(original);
+            MariaDbCaveats caveats = new MariaDbCaveats(server, fresh, monitor);
             if (stored.foreign()) {
                 MariaDb guest = guest(server, fresh, restoring);
                 guest.client(fresh).run(monitor, script);
                 server.sql(monitor, "", "ALTER USER " + guest.account() + " ACCOUNT LOCK");
+                String more = caveats.disabledEvents() + caveats.floats();
                 restoring.done();
                 return told
                         + ". It is another client's, so its views and routines run as "
                         + guest.account()
-                        + ", who has no other right";
+                        + ", who has no other right"
+                        + more;
             }
             server.client(fresh).run(monitor, script);
             if (until.isPresent()) {
@@ -175,11 +205,15 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                 Binlogs.play(server, guest, base, original, fresh, until.get());
                 server.sql(monitor, "", "DROP USER " + guest.account());
             }
+            String more =
+                    (renamed ? caveats.disabledEvents() + caveats.codeThatNames(original) : "")
+                            + caveats.floats();
             if (!exists) {
                 create(server, database, collation, restoring);
             }
-            new MariaDbSwap(server, restoring).replace(database, fresh, monitor);
-            return told;
+            new MariaDbSwap(server, restoring)
+                    .replace(database, fresh, renamed ? Change.DISABLE : Change.WAKE, monitor);
+            return told + more;
         }
     }
 

@@ -33,6 +33,15 @@ final class MariaDbSwap {
             UNION ALL SELECT HEX(routine_type), HEX(routine_name) FROM information_schema.routines WHERE routine_schema = DATABASE()\
             """;
 
+    /** Names are compared as bytes: two databases may differ in case alone. */
+    private static final String KEYS_OF_OTHERS =
+            """
+            SELECT HEX(CONCAT(constraint_schema, '.', table_name, ' (', constraint_name, ') to ', referenced_table_name))
+            FROM information_schema.referential_constraints
+            WHERE HEX(unique_constraint_schema) = HEX(DATABASE()) AND HEX(constraint_schema) <> HEX(DATABASE())
+            AND referenced_table_name IN (SELECT table_name FROM information_schema.tables WHERE table_schema = DATABASE())\
+            """;
+
     private final MariaDb server;
     private final Restoring restoring;
     private final JobMonitor lasting;
@@ -43,9 +52,28 @@ final class MariaDbSwap {
         this.lasting = restoring.lasting();
     }
 
-    /** Makes {@code target} what {@code fresh} is, ends the restore, and drops what is left of both. */
-    void replace(String target, String fresh, JobMonitor monitor) throws IOException {
-        byte[] newCode = code(fresh, monitor);
+    /** Refuses a database to whose tables another one has foreign keys: these would follow the old tables. */
+    static void requireNoKeysInto(MariaDb server, String target, JobMonitor monitor)
+            throws IOException {
+        List<String> keys = server.names(monitor, target, KEYS_OF_OTHERS);
+        if (!keys.isEmpty()) {
+            throw new JobFailed(
+                    ("Database %s stays as it is: replacing it would break foreign keys of other databases: %s."
+                                    + " Restore under another name; or drop these keys, restore, and add them again")
+                            .formatted(target, MariaDbCaveats.some(keys)));
+        }
+    }
+
+    /**
+     * Makes {@code target} what {@code fresh} is, ends the restore, and drops what is left of both.
+     *
+     * @param events what becomes of those that are parked in {@code fresh}
+     */
+    void replace(String target, String fresh, MariaDbEvents.Change events, JobMonitor monitor)
+            throws IOException {
+        byte[] newCode =
+                MariaDbEvents.inDump(new ByteArrayInputStream(code(fresh, monitor)), events)
+                        .readAllBytes();
         byte[] oldCode;
         try {
             oldCode = code(target, monitor);
@@ -59,6 +87,7 @@ final class MariaDbSwap {
         List<String> newTables = tables(fresh, "<> 'VIEW'");
         List<List<String>> defaults = defaultsOfSequences(fresh);
         String oldCollation = collation(target);
+        requireNoKeysInto(server, target, monitor); // again: the load may have taken hours
         dropCode(fresh);
         monitor.checkCancelled();
 
@@ -105,23 +134,20 @@ final class MariaDbSwap {
         server.sql(lasting, "", "DROP DATABASE " + database);
     }
 
-    /** Routines first: a view may call one. */
+    /** Routines first: a view may call one. Events last: they may start at once. */
     private byte[] code(String database, JobMonitor monitor) throws IOException {
         Program dumper = server.dumper().and("--no-data", "--skip-lock-tables");
         ByteArrayOutputStream code = new ByteArrayOutputStream();
         code.write(
-                dumper.and(
-                                "--no-create-info",
-                                "--routines",
-                                "--events",
-                                "--triggers",
-                                "--",
-                                database)
+                dumper.and("--no-create-info", "--routines", "--triggers", "--", database)
                         .bytes(monitor, ""));
         List<String> views = tables(database, "= 'VIEW'");
         if (!views.isEmpty()) {
             code.write(dumper.and("--skip-triggers", "--", database).and(views).bytes(monitor, ""));
         }
+        code.write(
+                dumper.and("--no-create-info", "--skip-triggers", "--events", "--", database)
+                        .bytes(monitor, ""));
         return code.toByteArray();
     }
 

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.net.ServerSocket;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -331,7 +332,9 @@ class DatabasesIT {
         assertThat(again.getTotals().getBytesNew()).isLessThan(again.getSourceBytes() * 3 / 4);
         maria("", "DROP DATABASE shop");
 
-        complete(client.restore(backup, "mariadb://shop copy"));
+        assertThat(complete(client.restore(backup, "mariadb://shop copy")).getMessage())
+                .contains("events are disabled: e.")
+                .doesNotContain("original");
         assertThat(whole("'shop copy'")).isEqualTo(was);
         assertThat(
                         maria(
@@ -390,6 +393,155 @@ class DatabasesIT {
                 .hasMessageContaining("server's own");
     }
 
+    @Test
+    void roundedFloatsAreNamedByBackupAndRestore() throws Exception {
+        maria(
+                "",
+                """
+                CREATE DATABASE fl; USE fl; CREATE TABLE t (f FLOAT, scaled FLOAT(12,3), d DOUBLE); CREATE VIEW v AS SELECT f FROM t;
+                INSERT INTO t VALUES (1234567.875, 1234567.875, 1234567.875);
+                """);
+        Backup backup = client.backup("mariadb://fl");
+        AgentFixture.Run restore = client.restore(backup, "mariadb://fl2");
+        for (AgentFixture.Run run : List.of(backup.run(), restore)) {
+            assertThat(run.logOf(LogLine.Level.WARNING))
+                    .singleElement()
+                    .asString()
+                    .contains("in: t.f. ", "DOUBLE");
+        }
+        assertThat(restore.outcome.getMessage()).contains("is restored", "t.f");
+        assertThat(maria("fl2", "SELECT f = d, scaled = d, d FROM t"))
+                .isEqualTo("0\t1\t1234567.875");
+
+        maria("fl", "ALTER TABLE t MODIFY f DOUBLE");
+        complete(client.restore(client.backup("mariadb://fl").complete(), "mariadb://fl3"));
+        assertThat(maria("fl3", "SELECT f FROM t")).isEqualTo("1234567.875");
+    }
+
+    @Test
+    void eventsRunOnlyInTheirOwnDatabase() throws Exception {
+        maria(
+                "",
+                """
+                CREATE DATABASE ev; USE ev; CREATE TABLE n (x TEXT); CREATE TABLE t (x INT);
+                CREATE EVENT `a DO` ON SCHEDULE EVERY 1 SECOND COMMENT 'ENABLE' DO INSERT INTO ev.n VALUES (DATABASE());
+                CREATE EVENT b ON SCHEDULE EVERY 1 SECOND DISABLE DO INSERT INTO ev.n VALUES (DATABASE());
+                CREATE EVENT off ON SCHEDULE EVERY 1 SECOND DISABLE DO DO 1;
+                CREATE TRIGGER tr AFTER INSERT ON t FOR EACH ROW INSERT INTO `ev`.n VALUES ('tr');
+                CREATE PROCEDURE p() DELETE FROM ev.n; CREATE PROCEDURE harmless() DELETE FROM prev.n;
+                CREATE VIEW v AS SELECT x FROM ev.n, mysql.db; CREATE VIEW own AS SELECT x FROM ev.n;
+                """);
+        Backup first = client.backup("mariadb://ev").complete();
+        maria(
+                "ev",
+                """
+                alter
+                  event b rename to comment enable;
+                create event c on schedule every 1 second do INSERT INTO ev.n VALUES (DATABASE());
+                """);
+        Instant moment = moment();
+        Backup second = client.after(first, "mariadb://ev").complete();
+        String events =
+                "SELECT event_name, status FROM information_schema.events WHERE event_schema = DATABASE() ORDER BY 1";
+        String was = maria("ev", events);
+        // Each database that a restore builds lives long enough for an event to fire.
+        client.program(
+                "slow/mariadb-dump",
+                "case \"$*\" in *--routines*holdfast_new*) sleep 2; esac; exec /usr/bin/mariadb-dump \"$@\"");
+        client.sh(
+                "(cat agent/databases/mariadb.conf; echo programs = $PWD/slow) > agent/databases/mariadb@slow.conf");
+        maria("", "SET GLOBAL event_scheduler = ON");
+        try {
+            Outcome copy =
+                    client.restore(second, "mariadb://ev_test?server:slow,until:" + moment).outcome;
+            assertThat(copy.getMessage())
+                    .contains(
+                            "events are disabled: a DO, c, comment, off.",
+                            "it: event a DO, event c, event comment, routine p, trigger tr, view v.");
+            assertThat(copy.getState()).isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
+            assertThat(maria("ev_test", events)).isEqualTo(was.replace("ENABLED", "DISABLED"));
+            assertThat(maria("ev", "SELECT DISTINCT x FROM n")).isEqualTo("ev");
+        } finally {
+            maria("", "SET GLOBAL event_scheduler = OFF");
+        }
+        assertThat(
+                        client.restore(second, "mariadb://ev?until:" + moment, Client::overwrite)
+                                .outcome
+                                .getMessage())
+                .isEqualTo("Database ev is replaced as it was before " + moment);
+        assertThat(maria("ev", events)).isEqualTo(was).contains("c\tENABLED", "off\tDISABLED");
+    }
+
+    @Test
+    void foreignKeysOfOtherDatabasesStayRight() throws Exception {
+        maria(
+                "",
+                """
+                CREATE DATABASE r; CREATE TABLE r.a (i INT PRIMARY KEY); INSERT INTO r.a VALUES (1);
+                CREATE DATABASE kin; CREATE TABLE kin.c (i INT, CONSTRAINT k FOREIGN KEY (i) REFERENCES r.a (i));
+                """);
+        Backup backup = client.backup("mariadb://r").complete();
+        for (boolean dry : new boolean[] {true, false}) {
+            assertThat(
+                            failed(
+                                    client.restore(
+                                            backup,
+                                            "mariadb://r",
+                                            order -> Client.overwrite(order.setDryRun(dry)))))
+                    .contains("kin.c (k) to a", "drop these keys");
+        }
+        assertNothingIsLeft();
+        maria("", "SET foreign_key_checks = 0; DROP DATABASE r; CREATE DATABASE r");
+        complete(client.restore(backup, "mariadb://r", Client::overwrite));
+        assertThat(maria("kin", "INSERT INTO c VALUES (1); SHOW CREATE TABLE c"))
+                .contains("`r`.`a`");
+    }
+
+    @Test
+    void aBrokenViewIsNamedWithWhatToDo() throws Exception {
+        maria(
+                "",
+                "CREATE DATABASE bv; USE bv; CREATE TABLE t (x INT); CREATE VIEW v AS SELECT x FROM t; DROP TABLE t");
+        assertThat(failed(client.backup("mariadb://bv").run()))
+                .contains("bv.v", "CREATE OR REPLACE VIEW");
+    }
+
+    @Test
+    void configurationOutsideTheDataFolderComesBackBesideTheCopy() throws Exception {
+        client.sh(
+                """
+                install -d -o postgres deb etc etc/conf.d
+                $PGinitdb -N -D deb --auth=peer --wal-segsize=1 >/dev/null
+                mv deb/pg_hba.conf deb/pg_ident.conf deb/postgresql.conf etc
+                cat >> etc/postgresql.conf <<END
+                data_directory = '$PWD/deb'
+                hba_file = '$PWD/etc/pg_hba.conf'
+                ident_file = '$PWD/etc/pg_ident.conf'
+                unix_socket_directories = '$PWD/etc'
+                listen_addresses = ''
+                include_dir = 'conf.d'
+                END
+                echo 'fsync = off' > etc/conf.d/tuning.conf
+                runuser -u postgres -- pg_ctl start -s -D etc -l etc/log
+                echo "socket = $PWD/etc" > agent/databases/postgres@deb.conf
+                """
+                        .replace("$PG", PG));
+        Backup backup;
+        try {
+            backup = client.backup("pgbase://deb").complete();
+        } finally {
+            client.sh(PG + "pg_ctl stop -s -m immediate -D deb");
+        }
+        assertThat(
+                        complete(client.restore(backup, "pgbase://" + client.dir + "/deb2"))
+                                .getMessage())
+                .contains("port = 15432", "tuning.conf", "deb2/original-config");
+        client.sh(
+                "for f in etc/*.conf etc/conf.d/*; do cmp $f deb2/original-config/${f##*/}; done");
+        assertThat(client.sh(PG + "postgres -D deb2 -C data_directory")).endsWith("/deb2");
+        assertThat(client.sh(PG + "postgres -D deb2 -C port")).isEqualTo("15432");
+    }
+
     /** The backup of a client whose dump program writes this. */
     private static Backup forged(String dump) throws IOException {
         client.program("forge/mariadb-dump", "cat <<'DUMP'\n" + dump + "\nDUMP");
@@ -427,6 +579,7 @@ class DatabasesIT {
         Backup honest = client.backup("mariadb://honest").complete();
         complete(client.restore(honest, "mariadb://guest", client::foreign));
         assertThat(whole("guest")).isEqualTo(whole("honest"));
+        assertThat(maria("guest", "SHOW EVENTS")).contains("DISABLED");
         assertThat(
                         failed(
                                 client.restore(
@@ -552,6 +705,9 @@ class DatabasesIT {
                 .contains("restore-foreign");
         assertThat(failed(client.restore(backup, "postgres://x")))
                 .contains("no dump of this method");
+        client.sh("chmod -x agent/exec/ldap/restore");
+        assertThat(failed(client.restore(backup, "exec://ldap/copy")))
+                .contains("not executable", "chmod +x");
         client.sh("chmod o+w agent/exec/ldap");
         assertThat(failed(client.backup("exec://ldap").run())).contains("chmod go-w");
     }

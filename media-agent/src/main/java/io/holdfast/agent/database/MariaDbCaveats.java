@@ -1,0 +1,83 @@
+package io.holdfast.agent.database;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.holdfast.agent.piece.JobMonitor;
+import java.io.IOException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** Tells people where a dump or a restored database differs from what they expect. */
+record MariaDbCaveats(MariaDb server, String database, JobMonitor monitor) {
+    private static final int NAMES_IN_A_LINE = 10;
+
+    /** The server writes six digits of a FLOAT. One with a scale, as FLOAT(9,3), comes back as it was. */
+    private static final String FLOATS =
+            """
+            SELECT HEX(CONCAT(table_name, '.', column_name)) FROM information_schema.columns
+            WHERE table_schema = DATABASE() AND data_type = 'float' AND numeric_scale IS NULL
+            AND table_name NOT IN (SELECT table_name FROM information_schema.views WHERE table_schema = DATABASE())
+            ORDER BY table_name, ordinal_position\
+            """;
+
+    private static final String EVENTS =
+            "SELECT HEX(event_name) FROM information_schema.events WHERE event_schema = DATABASE() ORDER BY event_name";
+
+    private static final String CODE_THAT_MATCHES =
+            """
+            SELECT HEX(CONCAT(kind, ' ', name)) FROM (
+              SELECT 'trigger' AS kind, trigger_name AS name, action_statement AS body FROM information_schema.triggers WHERE trigger_schema = DATABASE()
+              UNION ALL SELECT 'view', table_name, view_definition FROM information_schema.views WHERE table_schema = DATABASE()
+              UNION ALL SELECT 'event', event_name, event_definition FROM information_schema.events WHERE event_schema = DATABASE()
+              UNION ALL SELECT 'routine', routine_name, routine_definition FROM information_schema.routines WHERE routine_schema = DATABASE()
+            ) AS bodies WHERE CONVERT(body USING utf8mb4) REGEXP CONVERT(x'<hex>' USING utf8mb4) ORDER BY kind, name\
+            """;
+
+    /** Warns of the columns whose values a dump rounds. Answers that for an outcome, or nothing. */
+    String floats() throws IOException {
+        return warn(
+                "A dump rounds FLOAT values to 6 digits, in: %s. To keep them exact, make the columns DOUBLE, or take physical backups",
+                server.names(monitor, database, FLOATS));
+    }
+
+    /** For an outcome, where the events are disabled; nothing if there are none. */
+    String disabledEvents() throws IOException {
+        List<String> events = server.names(monitor, database, EVENTS);
+        return events.isEmpty()
+                ? ""
+                : ". Its events are disabled: %s. Read each before you start it with ALTER EVENT ... ENABLE"
+                        .formatted(some(events));
+    }
+
+    /** Warns of code that still names the database of which this one is a copy. Answers that for an outcome, or nothing. */
+    String codeThatNames(String original) throws IOException {
+        String qualifier = "(^|[^\\w$.`\"])[`\"]?" + Pattern.quote(original) + "[`\"]?\\s*\\.";
+        return warn(
+                "These seem to name the original database "
+                        + original
+                        + ", and would read or change it: %s. Correct them before you use the copy",
+                server.names(
+                        monitor,
+                        database,
+                        CODE_THAT_MATCHES.replace(
+                                "<hex>", HexFormat.of().formatHex(qualifier.getBytes(UTF_8)))));
+    }
+
+    /** The log gets all names, in several lines if they are many. */
+    private String warn(String sentence, List<String> names) {
+        for (int i = 0; i < names.size(); i += NAMES_IN_A_LINE) {
+            monitor.warn(
+                    sentence.formatted(
+                            some(names.subList(i, Math.min(i + NAMES_IN_A_LINE, names.size())))));
+        }
+        return names.isEmpty() ? "" : ". " + sentence.formatted(some(names));
+    }
+
+    /** The first names, and how many follow. */
+    static String some(List<String> names) {
+        int more = names.size() - NAMES_IN_A_LINE;
+        return String.join(", ", names.stream().limit(NAMES_IN_A_LINE).toList())
+                + (more > 0 ? " and " + more + " more" : "");
+    }
+}
