@@ -107,7 +107,7 @@ class RecoverIT {
             mount(cluster, old.resolve("data/store"));
 
             assertThat(recover(cluster, 0))
-                    .contains("2 clients", "1 holds and 1 revocations", "2 backups");
+                    .contains("2 clients", "1 hold and 1 revocation", "2 backups");
             assertThat(Epoch.parse(start(cluster).epoch()).n()).isGreaterThan(100);
 
             assertThat(cluster.says(0, "export")).isEqualTo(resources);

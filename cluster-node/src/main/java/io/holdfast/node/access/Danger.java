@@ -4,6 +4,7 @@ import io.holdfast.agent.OneLine;
 import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.GroupRestoreApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PieceView;
@@ -177,8 +178,8 @@ record Danger(String what, List<String> harm, List<String> details, String reaso
                         + terms.to(),
                 List.of(
                         "The settings of up to "
-                                + terms.devices()
-                                + " devices are replaced; what no backup has of them is lost."),
+                                + Counts.of(terms.devices(), "device")
+                                + " are replaced; what no backup has of them is lost."),
                 details,
                 said(reason));
     }

@@ -4,6 +4,7 @@ import io.holdfast.agent.OneLine;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.AlertApi;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.GroupRestoreApi;
 import io.holdfast.node.api.HoldView;
 import io.holdfast.node.api.JobView;
@@ -170,11 +171,11 @@ final class Deeds {
                                     asked.detail())
                             .ended(
                                     Deed.Result.DONE,
-                                    "%s %s, %d devices"
+                                    "%s %s, %s"
                                             .formatted(
                                                     job.dryRun() ? "dry run" : "job",
                                                     job.id(),
-                                                    job.size()));
+                                                    Counts.of(job.size(), "device")));
             case OwnerApi.Verdict verdict -> judged(asked, verdict);
             case RehearsalView report ->
                     asked.ended(Deed.Result.DONE, "verdict " + report.verdict());
@@ -216,8 +217,7 @@ final class Deeds {
                                 + " bytes, "
                                 + test.millis()
                                 + " ms, "
-                                + test.warnings()
-                                + " warnings",
+                                + Counts.of(test.warnings(), "warning"),
                         (test.whole() ? "backup " : "incomplete backup ")
                                 + test.piece()
                                 + " of "

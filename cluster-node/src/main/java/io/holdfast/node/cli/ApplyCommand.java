@@ -10,11 +10,11 @@ import io.holdfast.node.recordfile.RecordFile;
 import io.holdfast.node.recordfile.RecordPlan;
 import io.holdfast.node.recordfile.RecordPlan.Change;
 import io.holdfast.node.recordfile.RecordPlan.Verb;
+import io.holdfast.node.recordfile.TextFile;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -88,9 +88,11 @@ final class ApplyCommand extends ApiCommand {
     int run(ClusterClient cluster, Output output) throws Exception {
         String name = file.toString().equals("-") ? "standard input" : file.toString();
         String text =
-                file.toString().equals("-")
-                        ? new String(System.in.readAllBytes(), StandardCharsets.UTF_8)
-                        : Files.readString(file);
+                TextFile.decode(
+                        name,
+                        file.toString().equals("-")
+                                ? System.in.readAllBytes()
+                                : Files.readAllBytes(file));
         RecordPlan plan =
                 RecordPlan.of(
                         name,

@@ -4,6 +4,7 @@ import io.holdfast.agent.pki.Pem;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
@@ -14,6 +15,7 @@ import io.holdfast.node.recordfile.HostsFile;
 import io.holdfast.node.recordfile.Kind;
 import io.holdfast.node.recordfile.RecordFile;
 import io.holdfast.node.recordfile.RecordPlan;
+import io.holdfast.node.recordfile.TextFile;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
@@ -21,7 +23,6 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -89,9 +90,10 @@ final class ClientImport {
         if (clients.isEmpty()) {
             output.result(
                     done,
-                    "All "
-                            + Text.count(rows.size())
-                            + " clients are there already; nothing was changed.");
+                    (rows.size() == 1
+                                    ? "Its client is"
+                                    : "All " + Text.count(rows.size()) + " clients are")
+                            + " there already; nothing was changed.");
             return ExitCode.DONE;
         }
         for (List<ResourceView> some : batches(clients, Requests.MOST_CHANGES / 10)) {
@@ -101,6 +103,9 @@ final class ClientImport {
                         ExitCode.REFUSED,
                         costs.refusals().strip(),
                         "No client was added. Correct that first.");
+            }
+            if (!costs.text().isEmpty()) {
+                output.note(costs.text().strip());
             }
         }
         openShares(clients, record);
@@ -121,13 +126,14 @@ final class ClientImport {
                                 ? Optional.of(new Inviting(cluster, wishes.validity()))
                                 : Optional.empty());
         String sums =
-                Text.count(done.added().size())
-                        + " clients are added"
+                added()
                         + (done.existing().isEmpty()
                                 ? ". "
                                 : ", and "
                                         + Text.count(done.existing().size())
-                                        + " that were there are left as they are. ")
+                                        + (done.existing().size() == 1
+                                                ? " that was there is left as it is. "
+                                                : " that were there are left as they are. "))
                         + (invites
                                 ? "Each line is a secret, and works once, until "
                                         + done.join().getFirst().until()
@@ -140,10 +146,15 @@ final class ClientImport {
         return ExitCode.DONE;
     }
 
-    private static String read(Path file) throws IOException {
+    private String added() {
+        int added = done.added().size();
+        return Counts.of(added, "client") + (added == 1 ? " is added" : " are added");
+    }
+
+    private static String read(Path file) throws IOException, ConfigException {
         try (InputStream in =
                 file.toString().equals("-") ? System.in : Files.newInputStream(file)) {
-            return new String(in.readNBytes(4 * HostsFile.MOST_CHARS + 4), StandardCharsets.UTF_8);
+            return TextFile.decode(file.toString(), in.readNBytes(4 * HostsFile.MOST_CHARS + 4));
         }
     }
 
@@ -220,8 +231,7 @@ final class ClientImport {
                         "Added "
                                 + Text.count(done.added().size())
                                 + " of "
-                                + Text.count(clients.size())
-                                + " clients");
+                                + Counts.of(clients.size(), "client"));
                 try {
                     saved =
                             inviting.isPresent()
@@ -229,8 +239,8 @@ final class ClientImport {
                                     : enrol(some, progress);
                 } catch (ApiException | IOException | Problem e) {
                     progress.note(
-                            Text.count(done.added().size())
-                                    + " clients are added. Repeat this for the others. Those of "
+                            added()
+                                    + ". Repeat this for the others. Those of "
                                     + some.getFirst().name()
                                     + " to "
                                     + some.getLast().name()

@@ -1,6 +1,7 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.NodeApi;
@@ -365,7 +366,7 @@ final class Jobs {
                 + job.clientName()
                 + ": "
                 + job.state()
-                + (job.warnings() > 0 ? ", " + job.warnings() + " warnings" : "")
+                + (job.warnings() > 0 ? ", " + Counts.of(job.warnings(), "warning") : "")
                 + green(job);
     }
 

@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 
 /**
  * A table of clients as CSV (RFC 4180). Its first line names the columns: {@code name}, and any option of {@code client add}
- * without its dashes. Several values in one cell have {@code ;} between them. Pure.
+ * without its dashes. Several values in one cell have {@code ;} between them. Cells may also be parted by {@code ;}
+ * or by tabs, as spreadsheets write them. Pure.
  */
 public final class HostsFile {
     /** Some 100,000 clients. */
@@ -127,11 +128,18 @@ public final class HostsFile {
         return field.isTruth() ? cell.toLowerCase(Locale.ROOT) : cell;
     }
 
+    /** What stands between the names of the columns. */
+    private static char separator(String text) {
+        String head = text.lines().filter(line -> !line.isBlank()).findFirst().orElse("");
+        return Stream.of(',', ';', '\t').filter(c -> head.indexOf(c) >= 0).findFirst().orElse(',');
+    }
+
     /** Without the lines that are empty. */
     private static List<Row> rows(String name, String text) throws ConfigException {
         List<Row> rows = new ArrayList<>();
         List<String> cells = new ArrayList<>();
         StringBuilder cell = new StringBuilder();
+        char separator = separator(text);
         boolean quoted = false;
         int line = 1;
         int began = 1;
@@ -141,7 +149,7 @@ public final class HostsFile {
                 cell.append(text.charAt(++i));
             } else if (c == '"' && (quoted || cell.isEmpty())) {
                 quoted = !quoted;
-            } else if (quoted || (c != ',' && c != '\n')) {
+            } else if (quoted || (c != separator && c != '\n')) {
                 cell.append(c);
             } else {
                 cells.add(cell.toString().strip());

@@ -8,6 +8,7 @@ import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.folder.StoreReader;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
@@ -579,14 +580,14 @@ final class Recovery {
 
     static String summary(String which, ClusterState state) {
         Map<String, Integer> counts = counts(state);
-        return "%s, epoch %s, has %d clients among %d resources, %d holds and %d revocations."
+        return "%s, epoch %s, has %s among %s, %s and %s."
                 .formatted(
                         which,
                         state.epoch(),
-                        counts.get("clients"),
-                        counts.get("resources"),
-                        counts.get("holds"),
-                        counts.get("revocations"));
+                        Counts.of(counts.getOrDefault("clients", 0), "client"),
+                        Counts.of(counts.getOrDefault("resources", 0), "resource"),
+                        Counts.of(counts.getOrDefault("holds", 0), "hold"),
+                        Counts.of(counts.getOrDefault("revocations", 0), "revocation"));
     }
 
     static Map<String, Integer> counts(ClusterState state) {

@@ -18,6 +18,7 @@ import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.modeswitch.SiteConfig;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.RehearsalView;
@@ -171,7 +172,7 @@ final class RehearsalRun {
         RequestContext context = Wire.rehearsal(sandbox.cluster(), active.epoch());
         greet(sandbox, lookup, context);
         rewrite(lookup);
-        step("rewriting", clients.size() + " clients");
+        step("rewriting", Counts.of(clients.size(), "client"));
 
         List<CatalogRow> whole = restorable(sandbox, production, protectedJobs);
         step("protected pieces", whole.size() + " of " + protectedJobs.size() + " can be found");

@@ -10,6 +10,7 @@ import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteMachine;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.modeswitch.SiteState;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.config.RoleFile;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.site.SiteActions;
@@ -185,6 +186,6 @@ final class SandboxSite {
                                         epoch,
                                         new Command.SetSuspended(suspended),
                                         UUID.randomUUID()));
-        steps.accept("rewrite map", suspended.size() + " clients suspended");
+        steps.accept("rewrite map", Counts.of(suspended.size(), "client") + " suspended");
     }
 }

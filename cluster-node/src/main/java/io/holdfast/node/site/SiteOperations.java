@@ -7,6 +7,7 @@ import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.modeswitch.SiteState;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.MoveView;
 import io.holdfast.node.api.PreflightView;
@@ -443,7 +444,7 @@ public final class SiteOperations {
         Views.suspended(RecordView.in(state), site)
                 .forEach(s -> suspended.put(s.client(), s.reason()));
         log.submitOnceLed(new Command.SetSuspended(suspended), operation("suspended/" + epoch));
-        step("rewrite map", suspended.size() + " clients suspended");
+        step("rewrite map", Counts.of(suspended.size(), "client") + " suspended");
     }
 
     /** The change of epoch in the same lineage (P3); the machine hears of it when it is applied. */

@@ -210,14 +210,14 @@ class CommandTest {
     void aBackupIsWaitedForUntilItIsGreen() throws IOException {
         Result r = asked("backup", "crit");
         assertThat(r.code()).isZero();
-        assertThat(r.out()).contains("COMPLETE, 1 warnings, green (dr-data)");
+        assertThat(r.out()).contains("COMPLETE, 1 warning, green (dr-data)");
 
         // Nothing is on its way: five seconds, and the truth.
         LOCAL.safety = safety("local", "dr-data", true);
         r = asked("backup", "crit");
         assertThat(r.code()).isEqualTo(ExitCode.UNKNOWN);
         assertThat(r.out())
-                .contains("COMPLETE, 1 warnings, waiting for dr-data")
+                .contains("COMPLETE, 1 warning, waiting for dr-data")
                 .contains("record   UNPROTECTED: RPO at risk since")
                 .contains("12 changes, 3.4 MB");
         LOCAL.asked.clear();

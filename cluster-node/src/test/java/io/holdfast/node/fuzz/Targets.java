@@ -52,6 +52,7 @@ import io.holdfast.node.people.MockProvider;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.recordfile.HostsFile;
 import io.holdfast.node.recordfile.RecordFile;
+import io.holdfast.node.recordfile.TextFile;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.stores.RecordCopy;
 import io.holdfast.replication.proto.cluster.v1.State;
@@ -745,7 +746,10 @@ final class Targets {
                 Files.writeString(
                         home.resolve("hosts.csv"),
                         "name,source,critical\r\ndb1,\"/a,\"\"b;/c\",true\r\n"),
-                file -> HostsFile.parse("hosts.csv", Files.readString(file)),
+                file ->
+                        HostsFile.parse(
+                                "hosts.csv",
+                                TextFile.decode("hosts.csv", Files.readAllBytes(file))),
                 Set.of(ConfigException.class, IOException.class));
         text("alert-book", OwnBook::parse, "{\"messages\":2,\"open\":{\"no-leader: cluster\":17}}");
         text("alert-hook", AlertSecret.Hook::parse, "https://example.org:8443/a?b=c\nBearer x");

@@ -46,4 +46,26 @@ class HostsFileTest {
         assertThatThrownBy(() -> HostsFile.parse("h", "name\n"))
                 .isInstanceOf(ConfigException.class);
     }
+
+    private static List<RecordFile.Entry> saved(String text, String charset) throws Exception {
+        return HostsFile.parse("h", TextFile.decode("h", text.getBytes(charset)));
+    }
+
+    @Test
+    void noCharacterIsGuessed() {
+        assertThatThrownBy(() -> saved("name,source\r\na,/srv\r\nb,/srv/Büro\r\n", "windows-1252"))
+                .hasMessageContainingAll("h:3: this line is not UTF-8", "'CSV UTF-8'");
+    }
+
+    @Test
+    void readsSemicolonsTabsAndUtf16() throws Exception {
+        for (String charset : List.of("UTF-8", "UTF-16LE", "UTF-16BE")) {
+            for (String separator : List.of(",", ";", "\t")) {
+                String text =
+                        "\uFEFFname|source\r\na|\"/srv/Büro;/a,b\"\r\n".replace("|", separator);
+                assertThat(saved(text, charset).getFirst().words())
+                        .isEqualTo(Map.of("source", "/srv/Büro\n/a,b"));
+            }
+        }
+    }
 }

@@ -69,12 +69,12 @@ public record Recoverability(List<String> parts) {
         if (client.atBoth()) {
             return alone == 0
                     ? ", at *both sites*."
-                    : ", at *both sites* but for " + count(alone, "point") + ".";
+                    : ", at *both sites* but for " + Counts.of(alone, "point") + ".";
         }
         return alone >= client.points()
                 ? ", at *one site only*."
                 : "; *the newest is at one site only*, "
-                        + count(client.points() - Math.max(1, alone), "point")
+                        + Counts.of(client.points() - Math.max(1, alone), "point")
                         + " at both.";
     }
 
@@ -99,14 +99,10 @@ public record Recoverability(List<String> parts) {
 
     private static String span(double seconds) {
         if (seconds < 120) {
-            return count(Math.max(1, Math.round(seconds)), "second");
+            return Counts.of(Math.max(1, Math.round(seconds)), "second");
         }
         return seconds < 3 * 3600
-                ? count(Math.round(seconds / 60), "minute")
-                : count(Math.round(seconds / 3600), "hour");
-    }
-
-    private static String count(long number, String thing) {
-        return String.format(Locale.ROOT, "%,d %s%s", number, thing, number == 1 ? "" : "s");
+                ? Counts.of(Math.round(seconds / 60), "minute")
+                : Counts.of(Math.round(seconds / 3600), "hour");
     }
 }

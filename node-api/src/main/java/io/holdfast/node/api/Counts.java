@@ -1,0 +1,13 @@
+package io.holdfast.node.api;
+
+import java.util.Locale;
+
+/** Numbers of things, as people read them. */
+public final class Counts {
+    private Counts() {}
+
+    /** {@code 1 client}, {@code 5,000 clients}. */
+    public static String of(long number, String noun) {
+        return String.format(Locale.ROOT, "%,d %s%s", number, noun, number == 1 ? "" : "s");
+    }
+}
