@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.holdfast.agent.wire.GroupOrders;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.Reference;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.GroupRestoreApi.GroupPlan;
 import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
 import io.holdfast.node.api.GroupRestoreApi.GroupRule;
@@ -160,8 +161,8 @@ final class GroupRestoreCommand extends ApiCommand {
                 "Job "
                         + id
                         + " asks "
-                        + Text.count(started.result().size())
-                        + " devices. "
+                        + Counts.of(started.result().size(), "device")
+                        + ". "
                         + Output.line(started).strip());
         return GroupRestoresCommand.show(
                 waits ? GroupRestoresCommand.await(cluster, id, output) : started.result(),
@@ -204,15 +205,22 @@ final class GroupRestoreCommand extends ApiCommand {
                 .filter(piece -> !List.of("EXPIRED", "LOST").contains(piece.state()))
                 .filter(piece -> piece.backupTime().micros() <= until && !tag(piece).isEmpty())
                 .findFirst()
-                .orElseThrow(() ->
-                        new Problem(
-                                ExitCode.FAILED,
-                                "Reference device "
-                                        + model.name()
-                                        + " has no backup"
-                                        + (at == null ? "" : " of that time")
-                                        + "; nothing was started.",
-                                "Back it up: holdfast backup " + model.name()));
+                .orElseThrow(() -> noBackup(model.name(), at));
+    }
+
+    /** A backup that is made now would not be of an earlier time. */
+    static Problem noBackup(String model, @Nullable String at) {
+        return new Problem(
+                ExitCode.FAILED,
+                "Reference device "
+                        + model
+                        + " has no backup"
+                        + (at == null ? "" : " of that time or before")
+                        + "; nothing was started.",
+                at == null
+                        ? "Back it up: holdfast backup " + model
+                        : "Name a later time, or leave out --at. See its backups: holdfast pieces --client "
+                                + model);
     }
 
     private static String tag(PieceView piece) {

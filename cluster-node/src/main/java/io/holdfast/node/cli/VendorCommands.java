@@ -43,6 +43,20 @@ final class VendorCommands {
         return Manifest.name(new JsonView(Json.of(name), "vendor " + name));
     }
 
+    /** Those of a file's text. Who names the other file of {@code keygen} is told the right one. */
+    static List<PublicKey> publicKeys(Path file, String text) {
+        if (text.contains("PRIVATE KEY") && !text.contains("BEGIN PUBLIC KEY")) {
+            throw new Problem(
+                    ExitCode.USAGE,
+                    file + " is a private key, which stays with its vendor; nothing was changed.",
+                    "Name the public one: holdfast method trust "
+                            + (file.toString().endsWith(".key")
+                                    ? file.toString().replaceFirst("key$", "pem")
+                                    : "VENDOR.pem"));
+        }
+        return VendorKeys.ofPem(text);
+    }
+
     /** Trusts a vendor. */
     @Command(
             name = "trust",
@@ -76,7 +90,7 @@ final class VendorCommands {
                                     : String.valueOf(path.getFileName()).replaceFirst("\\..*", ""));
             List<PublicKey> keys;
             try (InputStream in = Files.newInputStream(path)) {
-                keys = VendorKeys.ofPem(new String(in.readNBytes(MAX_BYTES), UTF_8));
+                keys = publicKeys(path, new String(in.readNBytes(MAX_BYTES), UTF_8));
             }
             MethodRepository repository = new MethodRepository(cluster);
             boolean drops = !keys.containsAll(repository.keys(vendor));

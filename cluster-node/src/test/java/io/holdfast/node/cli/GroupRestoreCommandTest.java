@@ -35,4 +35,12 @@ class GroupRestoreCommandTest {
                     .hasMessageContaining("is no rule");
         }
     }
+
+    @Test
+    void nobodyIsToldToBackUpYesterday() {
+        assertThat(GroupRestoreCommand.noBackup("south", null).next())
+                .contains("holdfast backup south");
+        assertThat(GroupRestoreCommand.noBackup("south", "yesterday").next())
+                .contains("leave out --at", "holdfast pieces --client south");
+    }
 }

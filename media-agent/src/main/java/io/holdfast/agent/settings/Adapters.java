@@ -8,6 +8,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -51,12 +53,16 @@ public final class Adapters {
     static Adapter load(Path file) throws IOException {
         try {
             return parse(text(file));
+        } catch (CharacterCodingException e) {
+            throw new IOException(file + " is not UTF-8. Save it as that", e);
         } catch (NoSuchFileException e) {
+            // No example here: a node shows an agent's double quotes as single ones, which are no
+            // JSON.
             throw new IOException(
                     "There is no "
                             + file
-                            + ". Write into it where the settings are, as in"
-                            + " {\"folder\": \"/etc/app\", \"tag\": \"app, version 2\"}",
+                            + ". Write into it a JSON object with the keys folder (where the settings are)"
+                            + " and tag (what kind of device this is); docs/devices.md has examples",
                     e);
         } catch (FormatException e) {
             // Its message would quote the file, which may hold a password.
@@ -70,7 +76,10 @@ public final class Adapters {
 
     private static String text(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
-            return new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
+            return StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(in.readNBytes(MAX_BYTES)))
+                    .toString();
         }
     }
 

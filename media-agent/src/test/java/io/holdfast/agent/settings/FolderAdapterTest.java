@@ -146,7 +146,10 @@ class FolderAdapterTest {
     void aWrongConfigurationIsNamedWithoutItsPasswords() throws IOException {
         Path file = temp.resolve("settings.json");
         assertThatThrownBy(() -> Adapters.load(file))
-                .hasMessageContainingAll("There is no " + file, "\"folder\"");
+                .hasMessageContainingAll("There is no " + file, "keys folder")
+                .hasMessageNotContaining("\"");
+        Files.write(file, "{\"folder\": \"/srv/Büro\", \"tag\": \"t\"}".getBytes("windows-1252"));
+        assertThatThrownBy(() -> Adapters.load(file)).hasMessageContaining("is not UTF-8");
 
         for (String wrong :
                 List.of(
