@@ -109,6 +109,24 @@ class DocsTest {
     }
 
     @Test
+    void aCommandNamesWhatANewClusterHasOrItsPageAdds() throws IOException {
+        List<String> given =
+                List.of(
+                        "policy keep-35-days",
+                        "device backup-media",
+                        "schedule nightly",
+                        "catalog main");
+        for (Path file : files(DOCS, ".md")) {
+            String page = Files.readString(file);
+            for (String named : all(" --((?:policy|device|schedule|catalog) [a-z][\\w-]*)", page)) {
+                assertThat(given.contains(named) || page.contains(named.replace(" ", " add ")))
+                        .as("%s: %s", file, named)
+                        .isTrue();
+            }
+        }
+    }
+
+    @Test
     void theSiteGetsTheHelpOfEachCommand(@TempDir Path folder) throws IOException {
         PrintWriter said = new PrintWriter(new StringWriter());
         assertThat(HoldfastCommand.run(said, said, "man", "--markdown", "--dir", folder.toString()))
