@@ -35,6 +35,19 @@ public record Source(String method, String what, List<Param> params) {
     /** The method that reads files from a snapshot. */
     public static final String SNAP = "snap";
 
+    /** The methods that an agent has without a package. */
+    public static final List<String> BUILT_IN =
+            List.of(
+                    FILES,
+                    SNAP,
+                    "postgres",
+                    "pgbase",
+                    "mariadb",
+                    "mysql",
+                    "sqlite",
+                    "exec",
+                    "rman");
+
     /** The param of an input for each of several sources. */
     public static final String PARAM = "source";
 

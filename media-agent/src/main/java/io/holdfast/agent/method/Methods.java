@@ -93,17 +93,17 @@ public final class Methods {
             }
             String name =
                     param instanceof Identifier.Param.KeyValue(String key, _) ? key : param.value();
-            String why =
-                    "method %s has no parameter '%s' (it has %s)"
-                            .formatted(method.name(), name, known.forms());
+            // Short, and without the identifier: a node cuts what an agent says at 300 characters.
             if (i == 0 && firstWord(identifier).isPresent()) {
-                why =
-                        "this agent has no method '%s' (it has %s), and %s"
-                                .formatted(name, byName.keySet(), why);
+                throw Errors.refused(
+                        "Refused: this agent has no method '" + name + "'",
+                        "Correct the name, or add its package to the method repository. The agent has "
+                                + String.join(", ", byName.keySet()));
             }
             throw Errors.refused(
-                    "Refused " + identifier + ": " + why,
-                    "Correct the identifier, or add a package that knows '" + name + "'");
+                    "Refused: method %s has no parameter '%s' (it has %s)"
+                            .formatted(method.name(), name, known.forms()),
+                    "Correct it, or add a package that knows it");
         }
         return method;
     }

@@ -1,5 +1,6 @@
 package io.holdfast.agent.stream;
 
+import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.Methods;
 import io.holdfast.agent.piece.JobFailed;
@@ -80,19 +81,13 @@ public final class StreamBackup {
         };
     }
 
-    /** The backup of several sources, of which the order names some. Refuses what no method can read. */
+    /** The backup of several sources, of which the order names some. One that no method can read fails alone. */
     public static Method.Transfer ofSeveral(Method.Backup backup, Methods methods) {
         Map<String, StreamMethod.Dumping> dumpings = new LinkedHashMap<>();
         for (NamedSource named : backup.order().getNamedList()) {
-            Identifier input = Identifier.parse(named.getInput());
-            if (!(methods.forSource(input) instanceof StreamMethod method)) {
-                throw Errors.refused(
-                        "Refused source "
-                                + named.getSource()
-                                + ": its method makes a piece of its own",
-                        "Let it be the only source of its client");
-            }
-            dumpings.put(Source.parse(named.getSource()).toString(), method.dump(input));
+            dumpings.put(
+                    Source.parse(named.getSource()).toString(),
+                    dumping(Identifier.parse(named.getInput()), methods));
         }
         List<String> sources = Source.several(backup.input());
         if (!sources.stream()
@@ -106,6 +101,23 @@ public final class StreamBackup {
         }
         StreamBackup several = new StreamBackup(backup, dumpings);
         return sources.size() == dumpings.size() ? several.alone() : several.withFiles(methods);
+    }
+
+    private static StreamMethod.Dumping dumping(Identifier input, Methods methods) {
+        try {
+            return methods.forSource(input) instanceof StreamMethod method
+                    ? method.dump(input)
+                    : failing(
+                            "Its method makes a piece of its own. Let it be the only source of its client");
+        } catch (StatusRuntimeException refusal) {
+            return failing(String.valueOf(Errors.of(refusal).getMessage()));
+        }
+    }
+
+    private static StreamMethod.Dumping failing(String why) {
+        return _ -> {
+            throw new JobFailed(why);
+        };
     }
 
     private PieceWriter.Spec withDumps() {

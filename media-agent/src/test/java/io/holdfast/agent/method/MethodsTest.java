@@ -12,11 +12,16 @@ import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.QueryRequest;
+import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.memory.MemoryChunkStore;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Source;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -113,12 +118,49 @@ class MethodsTest {
     @Test
     void anUnknownMethodOrParameterIsRefusedByName() {
         assertThatThrownBy(() -> fixture.run(backup("READ:tape", "orders")))
-                .hasMessageContaining("no method 'tape' (it has [files, snap, dump, ");
+                .satisfies(e ->
+                        assertThat(Errors.of(e).getMessage())
+                                .contains("no method 'tape'. Correct the name")
+                                .hasSizeLessThan(300)
+                                .satisfies(said ->
+                                        assertThat(said.replace(" dump,", ""))
+                                                .endsWith(
+                                                        "has "
+                                                                + String.join(
+                                                                        ", ", Source.BUILT_IN))));
         assertThatThrownBy(() -> fixture.run(backup("READ:dump,one-file-system", "orders")))
                 .hasMessageContaining(
                         "method dump has no parameter 'one-file-system' (it has [user:VALUE])");
         assertThatThrownBy(() -> fixture.run(backup("READ:user:admin", "/")))
                 .hasMessageContaining("method files has no parameter 'user'");
+    }
+
+    @Test
+    void amongSeveralSourcesOneThatNoMethodReadsFailsAlone() {
+        Endpoint agent = Identifier.parse(fixture.agentId("READ", "")).endpoint();
+        List<String> named =
+                List.of("postgresql://orders", "sqlite:///a.db?speed:9", "dump://orders");
+        JobOrder.Builder order = fixture.backupOrder(Path.of("/"), "full");
+        List<Identifier.Param> all =
+                new ArrayList<>(List.of(Identifier.keyValue("source", source.toString())));
+        for (String one : named) {
+            all.add(Identifier.keyValue("source", one));
+            order.getBackupBuilder()
+                    .addNamedBuilder()
+                    .setSource(one)
+                    .setInput(Source.parse(one).identifier(agent, "READ").toString());
+        }
+        order.setInput(new Identifier(agent, "READ", all, "/").toString());
+
+        Outcome outcome = completed(order.build());
+
+        assertThat(outcome.getSourceFilesList()).containsExactly(1L, -1L, -1L, -1L);
+        assertThat(outcome.getMessage())
+                .contains(
+                        "postgresql://orders has failed",
+                        "no method 'postgresql'. Correct the name",
+                        "no parameter 'speed'",
+                        "the only source");
     }
 
     @Test
