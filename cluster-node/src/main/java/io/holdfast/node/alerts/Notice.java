@@ -30,10 +30,12 @@ record Notice(String kind, String subject, String what, String next) {
                     "disk",
                     "empty-backup",
                     "future-backup",
+                    "group-incomplete",
                     "incomplete-backup",
                     "index",
                     "no-answer",
                     "not-certified",
+                    "not-pushed",
                     "not-theirs",
                     "orphaned",
                     "owner-asks",
@@ -57,7 +59,7 @@ record Notice(String kind, String subject, String what, String next) {
 
     /** What one node alone knows. It tells that itself, whether it leads or not. */
     private static final Set<String> OWN =
-            Set.of(NO_LEADER, ALARM, "audit-not-kept", "console", "index", "stuck");
+            Set.of(NO_LEADER, ALARM, "audit-not-kept", "console", "index", "not-pushed", "stuck");
 
     private static final int MOST_CHARS = 500;
     private static final Pattern LINK = Pattern.compile("(?i):(?=//)|(?<=\\bwww)\\.");

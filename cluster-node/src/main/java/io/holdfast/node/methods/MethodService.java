@@ -38,7 +38,9 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -83,7 +85,7 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
         List<MethodApi> others();
 
         /** Whether this node is the one that looks after the agents of its site. */
-        boolean isFirstOfSite();
+        boolean looksAfterAgents();
     }
 
     /** An agent's last round, with the statements and the client of that time. */
@@ -102,6 +104,7 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
     private final Map<UUID, Visit> visits = new ConcurrentHashMap<>();
     private final Set<UUID> visiting = ConcurrentHashMap.newKeySet();
     private final Map<Key, Check> checks = new ConcurrentHashMap<>();
+    private final Map<Key, Check> failures = new ConcurrentHashMap<>();
     private final Map<UUID, Lock> turns = new ConcurrentHashMap<>();
     private final Semaphore dialling = new Semaphore(AT_ONCE);
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
@@ -122,6 +125,37 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
         this.fellows = fellows;
         this.clock = clock;
         this.shelf = new Shelf(config.data().resolve(mbr.methodFolder()), fellows::others, clock);
+    }
+
+    /** The methods that an agent has built in, or can be brought. */
+    public static Set<String> available(ClusterState state) {
+        Set<String> names = new HashSet<>(Source.BUILT_IN);
+        Statements.in(state).rollouts().values().stream()
+                .filter(rollout -> rollout.current().isPresent() || rollout.next().isPresent())
+                .forEach(rollout -> names.add(rollout.name()));
+        return names;
+    }
+
+    /**
+     * The agents of this site that cannot be brought what is meant for them, by method and client. Not those that are only silent or
+     * busy. Only the node that asks all agents tells it: what another one has seen may be over.
+     */
+    public List<Check> failures() {
+        if (failures.isEmpty() || !fellows.looksAfterAgents()) {
+            return List.of();
+        }
+        RecordView lookup = RecordView.in(record.get());
+        Set<String> methods = Statements.in(lookup.state()).rollouts().keySet();
+        failures.keySet()
+                .removeIf(key ->
+                        !methods.contains(key.method())
+                                || lookup.client(key.client())
+                                        .filter(c -> !c.view().retired())
+                                        .flatMap(this::address)
+                                        .isEmpty());
+        return failures.values().stream()
+                .sorted(Comparator.comparing(Check::method).thenComparing(Check::client))
+                .toList();
     }
 
     // ---------------------------------------------------------------- one agent
@@ -161,6 +195,11 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
         Key key = new Key(client.id(), method);
         Check now = check(client, method, result, List.of());
         Check before = said.rollouts().containsKey(method) ? checks.put(key, now) : null;
+        if (now.problem() == null) {
+            failures.remove(key);
+        } else if (!result.passing() && said.rollouts().containsKey(method)) {
+            failures.put(key, now);
+        }
         if (result.steps().size() > 1) {
             LOG.info("Client {}: {}", now.client(), String.join(". ", result.steps()));
         }
@@ -208,12 +247,18 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
                 result.installed().stream().filter(said.rollouts()::containsKey).forEach(left::add);
             }
         }
+        if (results.values().stream().noneMatch(Pusher.Result::passing)) {
+            // It neither needs nor has the others any more.
+            said.rollouts().keySet().stream()
+                    .filter(method -> !results.containsKey(method))
+                    .forEach(method -> failures.remove(new Key(client.id(), method)));
+        }
         return results;
     }
 
     // ---------------------------------------------------------------- before a job
 
-    /** A job goes on with the version that its agent has, when a newer one cannot be brought. */
+    /** A job goes on with the version that its agent has, when a newer one cannot be brought. Of several sources, one without its method fails alone. */
     @Override
     public void prepare(JobRecord job, Consumer<LogLine> log)
             throws RemoteException, InterruptedException {
@@ -240,6 +285,8 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
                 log.accept(line(LogLine.Level.WARNING, problem));
             } else if (result.passing()) {
                 throw new RemoteException.Unavailable(problem, null);
+            } else if (Source.several(own).size() > 1) {
+                log.accept(line(LogLine.Level.WARNING, problem));
             } else {
                 throw new ApiException(
                         ApiException.Kind.REFUSED, problem, "See: holdfast method show " + method);
@@ -282,7 +329,10 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
     private int round() {
         ClusterState state = record.get();
         Statements said = Statements.in(state);
-        if (said.all().isEmpty() || !fellows.isFirstOfSite()) {
+        if (said.all().isEmpty() || !fellows.looksAfterAgents()) {
+            // When its turn comes again, it asks all anew.
+            visits.clear();
+            failures.clear();
             return 0;
         }
         visits.keySet().removeIf(id -> state.resource(id).isEmpty());

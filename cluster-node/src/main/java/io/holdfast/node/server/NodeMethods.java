@@ -8,28 +8,33 @@ import io.holdfast.node.methods.MethodService;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.MbrFile;
 import io.holdfast.node.record.Peers;
-import io.holdfast.node.record.Tempo;
 import io.holdfast.node.site.PeerWatch;
+import io.holdfast.node.site.SiteController;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** The cluster around a running node, for its method repository. */
 record NodeMethods(
-        NodeConfig config, MbrFile mbr, PeerWatch watch, Function<Endpoint, NodeApi> nodes)
+        NodeConfig config,
+        MbrFile mbr,
+        PeerWatch watch,
+        SiteController controller,
+        Function<Endpoint, NodeApi> nodes)
         implements MethodService.Fellows {
 
     /** The node's service, running, and asked before each job. */
-    MethodService start(ClusterLog log, Peers peers, JobRunner jobs, Tempo tempo) {
+    MethodService start(ClusterLog log, Peers peers, JobRunner jobs) {
         MethodService service =
                 new MethodService(
                         config, mbr.current(), log::state, peers, this, InstantSource.system());
         jobs.preparesWith(service);
-        service.start(tempo);
+        service.start(controller.tempo());
         return service;
     }
 
@@ -48,8 +53,15 @@ record NodeMethods(
                 .toList();
     }
 
+    /** The leader does, because {@code status} asks it; at a site without the leader, the first node. */
     @Override
-    public boolean isFirstOfSite() {
-        return at(config.site()).noneMatch(node -> node.id().compareTo(config.node()) < 0);
+    public boolean looksAfterAgents() {
+        if (controller.serves()) {
+            return true;
+        }
+        Optional<String> leader = controller.activeLeader();
+        return at(config.site())
+                .map(NodeAddress::id)
+                .noneMatch(id -> id.compareTo(config.node()) < 0 || leader.equals(Optional.of(id)));
     }
 }

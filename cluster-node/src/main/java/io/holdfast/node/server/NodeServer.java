@@ -81,6 +81,7 @@ import io.holdfast.node.stores.CatalogPump;
 import io.holdfast.node.stores.DiskWatch;
 import io.holdfast.node.stores.Shipping;
 import io.holdfast.node.stores.StoreCare;
+import io.holdfast.node.view.MethodNeeds;
 import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.node.view.RecordLog;
 import io.holdfast.replication.raft.RaftEvents;
@@ -442,6 +443,8 @@ final class NodeServer implements AutoCloseable {
                         clock);
         AgentWatch agents = own(AgentWatch.start(site, log::state, clock));
         NodeConsole console = new NodeConsole(config);
+        NodeMethods around = new NodeMethods(config, mbrFile, watch, controller, nodes);
+        var methods = own(around.start(log, peers, jobs));
         Attention attention =
                 new Attention(
                         config.node(),
@@ -463,6 +466,7 @@ final class NodeServer implements AutoCloseable {
                                                 clerk.facts(),
                                                 agents.facts(),
                                                 console.facts(),
+                                                MethodNeeds.facts(methods.failures()),
                                                 copying.get().stream(),
                                                 folder.stream()
                                                         .map(s -> DataServers.index(config, s)))
@@ -600,8 +604,7 @@ final class NodeServer implements AutoCloseable {
                 HistoryService.of(
                         site, log::state, peers, status::stores, protector, agents::facts, clock));
         parts.add(new JobSearch(log::state, api, journal, protector, clock));
-        NodeMethods methods = new NodeMethods(config, mbrFile, watch, nodes);
-        parts.add(own(methods.start(log, peers, jobs, controller.tempo())));
+        parts.add(methods);
         Registrar registrar = Registrar.of(log, api.serving());
         NodeApi whole = Apis.of(parts.toArray());
         FourEyes eyes = new FourEyes(config.node(), whole, registrar, revocations, audit, clock);

@@ -1,5 +1,6 @@
 package io.holdfast.node.service;
 
+import com.google.common.base.Suppliers;
 import io.holdfast.agent.AlarmKeeper;
 import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.modeswitch.SiteRole;
@@ -13,6 +14,7 @@ import io.holdfast.node.site.PeerWatch;
 import io.holdfast.node.site.SiteController;
 import io.holdfast.node.stores.Shipping;
 import io.holdfast.node.view.ClientFacts;
+import io.holdfast.node.view.GroupNeeds;
 import io.holdfast.node.view.Needs;
 import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.replication.site.MachineReport;
@@ -36,6 +38,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Gathers what this node knows for {@link Needs}: from the record, from itself, and from what the other nodes said last.
@@ -104,16 +107,27 @@ public final class Attention {
         machines(facts, state);
         RecordView lookup = RecordView.in(state);
         facts.addAll(ClientFacts.of(lookup, clock.instant()));
+        facts.addAll(GroupNeeds.facts(state, now));
+        Supplier<Set<String>> devices = Suppliers.memoize(() -> devices(lookup));
         alarms.alarms()
                 .forEach(a ->
                         facts.add(
                                 new Fact.Alarm(
                                         a.subject(),
+                                        devices.get().contains(a.subject()),
                                         a.kind(),
                                         a.count(),
                                         micros(a.last()),
                                         lookup.readable(a.message()))));
         return Needs.of(facts, now);
+    }
+
+    /** As alarms name them. */
+    private static Set<String> devices(RecordView lookup) {
+        return lookup.clients().stream()
+                .filter(client -> client.view().isDevice())
+                .map(client -> "client " + client.view().name())
+                .collect(Collectors.toSet());
     }
 
     /** Only the leader asks storages and catalogs; and of one on a silent node, the node is named. */

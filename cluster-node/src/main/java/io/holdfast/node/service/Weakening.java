@@ -1,6 +1,7 @@
 package io.holdfast.node.service;
 
 import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.methods.MethodService;
 import io.holdfast.node.record.Owners;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
@@ -13,12 +14,15 @@ import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** What a change of the resource DB protects less than before, though nothing is lost by it at once. Pure. */
 final class Weakening {
@@ -29,9 +33,16 @@ final class Weakening {
     /** A sentence for each kind of weakening, however many clients it concerns. */
     static List<String> of(RecordView before, RecordView after) {
         Map<String, List<String>> clients = new LinkedHashMap<>();
+        Set<String> had = MethodService.available(before.state());
+        Set<String> has = MethodService.available(after.state());
         for (Client now : after.clients()) {
-            before.client(now.id()).stream()
-                    .flatMap(was -> of(before, was, after, now).stream())
+            Optional<Client> old = before.client(now.id());
+            List<String> lacked = old.map(was -> lacking(was, had)).orElse(List.of());
+            Stream.concat(
+                            old.stream().flatMap(was -> of(before, was, after, now).stream()),
+                            lacking(now, has).stream()
+                                    .filter(method -> !lacked.contains(method))
+                                    .map(Weakening::noMethod))
                     .forEach(what ->
                             clients.computeIfAbsent(what, _ -> new ArrayList<>())
                                     .add(now.view().name()));
@@ -52,6 +63,18 @@ final class Weakening {
         unowned.removeAll(unowned(before, after));
         lines.addAll(unowned);
         return lines;
+    }
+
+    /** The methods of a client's sources that no agent has, or can be brought. */
+    private static List<String> lacking(Client client, Set<String> available) {
+        return client.view().isDevice() || client.view().retired()
+                ? List.of()
+                : client.view().methods().stream().filter(m -> !available.contains(m)).toList();
+    }
+
+    private static String noMethod(String method) {
+        return "method '%s' is neither built in (%s) nor in the repository, so its source will fail. Correct the name, or add the method's package"
+                .formatted(method, String.join(", ", Source.BUILT_IN));
     }
 
     /** Names that lead to nobody, as a typing error makes them. While there will be no owner at all, what clients carry is a mere label. */

@@ -1,5 +1,7 @@
 package io.holdfast.node.view;
 
+import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
+import io.holdfast.node.api.MethodApi.Check;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.config.NodeStart;
@@ -43,9 +45,6 @@ public final class Needs {
 
     /** A long first backup may hold up deletion for so long. */
     static final Duration KEPT = Duration.ofDays(3);
-
-    /** What was refused longer ago stands in the log and in the metrics. */
-    static final Duration ALARM = Duration.ofDays(1);
 
     private static final int MAX_SAID = 120;
 
@@ -270,8 +269,20 @@ public final class Needs {
         /** Something of data owners, about the client, owner or portal of that name. */
         record OfOwners(OwnerNeeds.Matter matter, String name, long micros) implements Fact {}
 
+        /** The last restore of a group, after which some device lacks its settings. */
+        record GroupIncomplete(GroupRestore job, long endedMicros) implements Fact {}
+
+        /** A method that cannot be brought to so many agents of a site, and what came of asking the first. */
+        record NotPushed(Check first, int agents) implements Fact {}
+
         /** What only an attacker or a broken program does. */
-        record Alarm(String subject, String kind, long count, long lastMicros, String message)
+        record Alarm(
+                String subject,
+                boolean ofDevice,
+                String kind,
+                long count,
+                long lastMicros,
+                String message)
                 implements Fact {}
     }
 
@@ -371,7 +382,9 @@ public final class Needs {
                 case Fact.Asked f -> needs.add(AccessNeeds.asked(f));
                 case Fact.OfOwners f -> needs.add(OwnerNeeds.of(f, nowMicros));
                 case Fact.Kept f -> kept(f, nowMicros).ifPresent(needs::add);
-                case Fact.Alarm f -> alarm(f, nowMicros).ifPresent(needs::add);
+                case Fact.GroupIncomplete f -> needs.add(GroupNeeds.incomplete(f));
+                case Fact.NotPushed f -> needs.add(MethodNeeds.notPushed(f));
+                case Fact.Alarm f -> AlarmNeeds.of(f, nowMicros).ifPresent(needs::add);
             }
         }
         return List.copyOf(needs);
@@ -627,28 +640,6 @@ public final class Needs {
                                         : ", of client " + String.join(", ", f.clients()))
                                 + ". Cancel what does not get on",
                         "holdfast jobs"));
-    }
-
-    private static Optional<Need> alarm(Fact.Alarm f, long nowMicros) {
-        if (nowMicros - f.lastMicros() > micros(ALARM)) {
-            return Optional.empty();
-        }
-        return Optional.of(
-                new Need(
-                        "alarm",
-                        f.subject(),
-                        "ALARM "
-                                + f.subject()
-                                + ": "
-                                + f.kind()
-                                + ", "
-                                + f.count()
-                                + (f.count() == 1 ? " time" : " times")
-                                + ", last at "
-                                + time(f.lastMicros())
-                                + ": "
-                                + f.message(),
-                        "holdfast certificates"));
     }
 
     static long micros(Duration duration) {

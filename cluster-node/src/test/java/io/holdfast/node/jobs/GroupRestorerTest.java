@@ -21,10 +21,13 @@ import io.holdfast.node.api.GroupRestoreApi.GroupPlan;
 import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
 import io.holdfast.node.api.GroupRestoreApi.GroupRule;
 import io.holdfast.node.api.GroupRestoreApi.GroupState;
+import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.jobs.Estate.House;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.rest.Allowance;
+import io.holdfast.node.view.GroupNeeds;
+import io.holdfast.node.view.Needs;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Resource;
@@ -223,6 +226,34 @@ class GroupRestorerTest {
             assertThat(estate.view(job).counts()).isEqualTo(Map.of(SKIPPED, 1));
         }
         assertThat(house.seen).isEmpty();
+    }
+
+    private List<Need> needs(Duration later) {
+        long now = estate.now.plus(later).toEpochMilli() * 1000;
+        return Needs.of(GroupNeeds.facts(estate.state(), now), now);
+    }
+
+    @Test
+    void anIncompleteOneNeedsSomebodyForADayOrUntilALaterOneIsComplete() {
+        estate.house(NORTH);
+        House odd = estate.house("Other");
+        run(true);
+        assertThat(needs(Duration.ZERO)).as("a dry run").isEmpty();
+
+        UUID job = run(false).id();
+        odd.tag = SOUTH;
+        assertThat(run(true).state()).isEqualTo(GroupState.COMPLETE);
+        assertThat(needs(Duration.ofHours(23)))
+                .singleElement()
+                .satisfies(need -> {
+                    assertThat(need.what()).contains("'New houses'", "1 RESTORED, 1 NO_MATCH");
+                    assertThat(need.next()).isEqualTo("holdfast group restores " + job);
+                });
+        assertThat(needs(Duration.ofHours(25))).isEmpty();
+
+        estate.now = estate.now.plus(Duration.ofMinutes(1));
+        assertThat(run(false).state()).isEqualTo(GroupState.COMPLETE);
+        assertThat(needs(Duration.ZERO)).isEmpty();
     }
 
     @Test

@@ -4,17 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.push.Attested;
+import io.holdfast.agent.push.Rollout;
 import io.holdfast.agent.push.Trust;
 import io.holdfast.agent.push.VendorKeys;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Entry;
+import io.holdfast.standard.Release;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -50,5 +55,40 @@ class StatementHarmTest {
     void whoApprovesIsShownWhatIsSigned() {
         assertThatThrownBy(() -> ResourceService.checked(signed(trust).with("says", "not trusted")))
                 .hasMessageContaining("the fields of its statement");
+    }
+
+    private static List<String> warnings(TestCluster cluster, String sources) {
+        RecordView before = cluster.lookup();
+        cluster.set(TestCluster.CRIT, Map.of("sourcePath", sources));
+        return Weakening.of(before, cluster.lookup());
+    }
+
+    @Test
+    void aSourceWhoseMethodNoAgentCanHaveIsWarnedOfOnce() {
+        TestCluster cluster = TestCluster.create();
+        assertThat(warnings(cluster, "/data\npostgres://orders")).isEmpty();
+        assertThat(warnings(cluster, "/data\npostgresql://orders"))
+                .singleElement()
+                .asString()
+                .startsWith(
+                        "Client crit: method 'postgresql' is neither built in (files, snap, postgres,");
+        assertThat(warnings(cluster, "/etc\npostgresql://orders")).isEmpty();
+
+        Release one = new Release(1, 0, 0);
+        Rollout tar =
+                Rollout.none("tar")
+                        .with(
+                                new Rollout.Item(
+                                        one, "acme", List.of("linux-x64"), "0".repeat(64), 1))
+                        .staged(one, 100, List.of())
+                        .at(Instant.EPOCH);
+        cluster.put(Attested.sign(tar, ada).toResource());
+        assertThat(warnings(cluster, "tar:///srv")).isEmpty();
+        RecordView before = cluster.lookup();
+        cluster.put(Attested.sign(tar.without(List.of(one)), ada).toResource());
+        assertThat(Weakening.of(before, cluster.lookup()))
+                .singleElement()
+                .asString()
+                .contains("method 'tar'");
     }
 }

@@ -2,6 +2,8 @@ package io.holdfast.node.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.node.api.MethodApi.Check;
+import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.replication.site.MachineReport;
@@ -17,6 +19,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class NeedsTest {
@@ -368,6 +371,7 @@ class NeedsTest {
         assertThat(
                         need(new Fact.Alarm(
                                         "client db1",
+                                        false,
                                         "wrong-identity",
                                         2,
                                         at("2026-03-04T11:00:00Z"),
@@ -380,6 +384,7 @@ class NeedsTest {
                         needs(
                                 new Fact.Alarm(
                                         "client db1",
+                                        false,
                                         "wrong-identity",
                                         2,
                                         at("2026-03-03T11:00:00Z"),
@@ -393,5 +398,40 @@ class NeedsTest {
         assertThat(Needs.of(facts, 60_000_000)).isEmpty();
         assertThat(Needs.of(facts, Needs.micros(Needs.SHIPPED)).getFirst().what())
                 .contains("21 backups have not reached the other site", "of client db1");
+    }
+
+    @Test
+    void aFalseReportLeadsToWhatShowsIt() {
+        long at = at("2026-03-04T11:00:00Z");
+        var device = need(new Fact.Alarm("client t7", true, "false-report", 1, at, "another tag"));
+        assertThat(device.what()).contains("1 time,", "Correct its own tag, or the recorded one");
+        assertThat(device.next()).isEqualTo("holdfast client show t7");
+        assertThat(need(new Fact.Alarm("client db1", false, "false-report", 1, at, "")).next())
+                .isEqualTo("holdfast jobs --client db1");
+        assertThat(need(new Fact.Alarm("client t7", true, "ticket", 1, at, "")).next())
+                .isEqualTo("holdfast certificates");
+    }
+
+    @Test
+    void aMethodThatCannotBeBroughtIsOneLineForAllItsAgents() {
+        List<Check> failures =
+                Stream.of("db1", "db2", "db3")
+                        .map(client ->
+                                new Check(
+                                        client,
+                                        "local",
+                                        "tar",
+                                        null,
+                                        "There is no package",
+                                        Moment.of(1),
+                                        List.of()))
+                        .toList();
+        assertThat(Needs.of(MethodNeeds.facts(failures).toList(), 1))
+                .containsExactly(
+                        new Need(
+                                "not-pushed",
+                                "method tar at site local",
+                                "Method tar cannot be brought to client db1 and 2 more at site local: There is no package",
+                                "holdfast method show tar"));
     }
 }

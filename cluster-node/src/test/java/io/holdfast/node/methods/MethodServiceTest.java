@@ -1,0 +1,157 @@
+package io.holdfast.node.methods;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.proto.v1.LogLine;
+import io.holdfast.agent.proto.v1.MediaAgentGrpc;
+import io.holdfast.agent.proto.v1.QueryReply;
+import io.holdfast.agent.proto.v1.QueryRequest;
+import io.holdfast.agent.push.Attested;
+import io.holdfast.agent.push.Rollout;
+import io.holdfast.agent.tls.GrpcServerHost;
+import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.node.api.MethodApi;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.record.Peers;
+import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.rest.TestPki;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Release;
+import io.holdfast.standard.Uuid7;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A method that has no package for the platform of its agent. */
+class MethodServiceTest implements MethodService.Fellows {
+    private static final TestPki PKI = new TestPki(TestCluster.CLUSTER);
+    private static final String NODE =
+            """
+            node: l1
+            site: local
+            roles: [backup-server]
+            mbr: mbr.json
+            identity: identity
+            data: data
+            listen:
+              host: 127.10.11.44
+            """;
+
+    private final TestCluster cluster = TestCluster.create();
+    private final List<LogLine> log = new ArrayList<>();
+    private volatile QueryReply has = QueryReply.newBuilder().setPlatform("aix-ppc").build();
+    private boolean looksAfterAgents = true;
+    private GrpcServerHost agent;
+    private Peers peers;
+    private MethodService service;
+
+    @Override
+    public List<MethodApi> others() {
+        return List.of();
+    }
+
+    @Override
+    public boolean looksAfterAgents() {
+        return looksAfterAgents;
+    }
+
+    @BeforeEach
+    void start(@TempDir Path temp) throws Exception {
+        agent =
+                GrpcServerHost.builder(PKI.of(PeerIdentity.AGENT, TestCluster.CRIT.toString()))
+                        .listen(new InetSocketAddress("127.10.11.22", 0))
+                        .service(
+                                new MediaAgentGrpc.MediaAgentImplBase() {
+                                    @Override
+                                    public void query(
+                                            QueryRequest request,
+                                            StreamObserver<QueryReply> reply) {
+                                        reply.onNext(has);
+                                        reply.onCompleted();
+                                    }
+                                })
+                        .start();
+        Release one = new Release(1, 0, 0);
+        Rollout tar =
+                Rollout.none("tar")
+                        .with(
+                                new Rollout.Item(
+                                        one, "acme", List.of("linux-x64"), "0".repeat(64), 1))
+                        .staged(one, 100, List.of())
+                        .at(Instant.EPOCH);
+        cluster.put(
+                        TestCluster.client("crit", "127.10.11.22:" + agent.port(), "")
+                                .toResource(TestCluster.CRIT))
+                .put(Attested.sign(tar, PKI.of("operator", "ada")).toResource());
+        InstantSource clock = InstantSource.system();
+        peers =
+                new Peers(
+                        PKI.of(PeerIdentity.NODE, "l1"),
+                        () -> TestCluster.FIRST,
+                        TestCluster::mbr,
+                        (_, _, _) -> {},
+                        clock);
+        Files.createFile(temp.resolve("mbr.json"));
+        for (String name : List.of("ca", "cert", "key", "cluster-key", "cluster-pub")) {
+            Files.createFile(
+                    Files.createDirectories(temp.resolve("identity")).resolve(name + ".pem"));
+        }
+        NodeConfig config = NodeConfig.load(Files.writeString(temp.resolve("node.yml"), NODE));
+        service = new MethodService(config, TestCluster.mbr(), cluster::state, peers, this, clock);
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        service.close();
+        peers.close();
+        agent.close();
+    }
+
+    private JobRecord backup(String sources) {
+        cluster.set(TestCluster.CRIT, Map.of("sourcePath", sources));
+        UUID id = Uuid7.of(cluster.now() / 1000, 0, 1);
+        Job job =
+                JobPlanner.backup(
+                        cluster.lookup(),
+                        cluster.lookup().client("crit"),
+                        id,
+                        JobPlanner.pieceFor(id));
+        return cluster.open(job, "backup", TestCluster.CRIT, "full");
+    }
+
+    @Test
+    void asTheOnlySourceItRefusesTheJob() {
+        assertThatThrownBy(() -> service.prepare(backup("tar:///srv"), log::add))
+                .hasMessageContaining("no package of tar 1.0 for aix-ppc");
+    }
+
+    @Test
+    void amongSeveralSourcesTheJobGoesOnAndTheFailureIsToldUntilItIsOver() throws Exception {
+        JobRecord job = backup("/etc\ntar:///srv");
+        service.prepare(job, log::add);
+
+        assertThat(log.getLast().getLevel()).isEqualTo(LogLine.Level.WARNING);
+        assertThat(service.failures()).extracting(MethodApi.Check::method).containsExactly("tar");
+        looksAfterAgents = false;
+        assertThat(service.failures()).isEmpty();
+
+        looksAfterAgents = true;
+        has = has.toBuilder().setPresent(true).setVersion("1.0").build();
+        service.prepare(job, log::add);
+        assertThat(service.failures()).isEmpty();
+    }
+}
