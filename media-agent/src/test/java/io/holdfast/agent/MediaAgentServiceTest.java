@@ -78,7 +78,19 @@ class MediaAgentServiceTest {
         assertThat(reply.getRole()).isEqualTo("agent");
         assertThat(reply.getId()).isEqualTo(fixture.client.toString());
         assertThat(reply.getMethodsList().stream().map(Method::getName))
-                .containsExactly("READ", "WRITE", "LIST", "files", "snap");
+                .containsExactly(
+                        "READ",
+                        "WRITE",
+                        "LIST",
+                        "files",
+                        "snap",
+                        "postgres",
+                        "pgbase",
+                        "mariadb",
+                        "mysql",
+                        "sqlite",
+                        "exec",
+                        "rman");
         assertThat(query("READ")).isTrue();
         assertThat(query("ORACLE")).isFalse();
         assertThat(
