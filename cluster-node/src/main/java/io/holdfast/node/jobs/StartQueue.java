@@ -128,7 +128,9 @@ final class StartQueue {
                         .toList();
         List<StartOrder.Backup> running =
                 open.stream()
-                        .flatMap(job -> lookup.client(job.client()).stream())
+                        .map(JobRecord::client)
+                        .distinct() // a stolen one keeps open as many as it can
+                        .flatMap(id -> lookup.client(id).stream())
                         .map(lanes::of)
                         .toList();
         List<Turn> begin = new ArrayList<>();
