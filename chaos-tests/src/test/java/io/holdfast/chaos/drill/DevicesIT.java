@@ -3,6 +3,7 @@ package io.holdfast.chaos.drill;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.holdfast.chaos.cluster.Commands;
 import io.holdfast.chaos.cluster.Programs;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
@@ -65,6 +66,7 @@ class DevicesIT {
             theGroupIsRestored();
             theSiteIsLostInTheMiddle();
             aDeviceThatHasNotJoinedIsNamed();
+            aRevokedReferenceSetsNobody();
         } finally {
             http.stop(0);
         }
@@ -288,5 +290,12 @@ class DevicesIT {
 
         assertThat(cluster.says(6, with("--passphrase-file=" + cluster.passphrase)))
                 .contains("2 UNCHANGED, 1 SKIPPED", "had not joined");
+    }
+
+    private void aRevokedReferenceSetsNobody() {
+        cluster.says(0, "client", "revoke", "model-north", "--reason", "stolen", "--yes");
+        Commands.Said said = cluster.holdfast.say(with("--dry-run"));
+        assertThat(said.exit()).isEqualTo(3);
+        assertThat(said.err()).contains("model-north was revoked", "--at");
     }
 }
