@@ -502,6 +502,11 @@ public final class JobPlanner {
                         .addAllInclude(includes(pair.output()))
                         .setOverwrite(
                                 RestoreOrder.Overwrite.valueOf(Overwrite.of(pair.output()).name()))
+                        .setRevoked(
+                                lookup.state()
+                                        .revokedSince()
+                                        .test(row.client(), row.backupTimeMicros()))
+                        .setTrusted(pair.output().has("trusted"))
                         .setDryRun(pair.output().params().contains(DRY_RUN));
         pair.output().param(FROM).ifPresent(restore::setFrom);
         pair.output().param(GRANT).ifPresent(grant -> restore.setGrant(grant(grant)));

@@ -50,6 +50,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                 AND (dbid = d.oid OR classid = 'pg_database'::regclass AND objid = d.oid)))\
             """;
 
+    /** A database's owner chooses its settings, and {@code psql} will read them: each element of a list is quoted, too. */
     private static final String PROPERTY_STATEMENTS =
             """
             SELECT statement FROM pg_database d, LATERAL (
@@ -64,7 +65,9 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
               UNION ALL SELECT 6, format('ALTER %sDATABASE :"db" SET %I TO %s;',
                   CASE WHEN setrole <> 0 THEN format('ROLE %I IN ', pg_get_userbyid(setrole)) END, name,
                   CASE WHEN name !~ '^(search_path|temp_tablespaces|.*_preload_libraries)$' THEN quote_literal(value)
-                    WHEN value IN ('', '""') THEN quote_literal('') ELSE value END)
+                    ELSE (SELECT coalesce(string_agg(quote_literal(coalesce(replace(m[1], '""', '"'),
+                        CASE WHEN name ~ 'libraries' THEN m[2] ELSE lower(m[2]) END)), ', '), quote_literal(''))
+                      FROM regexp_matches(value, '"((?:[^"]|"")*)"|([^",[:space:]]+)', 'g') m) END)
                 FROM pg_db_role_setting, unnest(setconfig) setting, split_part(setting, '=', 1) name,
                   substr(setting, length(name) + 2) value
                 WHERE setdatabase = d.oid) statements(step, statement)
@@ -159,6 +162,10 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         JobMonitor monitor = stored.monitor();
         String what = "Database " + database;
         String locale = locale(stored);
+        // What a guest has brought stays a stranger's, also in the backups of its host.
+        boolean foreign =
+                stored.foreign()
+                        || (!stored.trusted() && roles(stored).contains("holdfast_guest_"));
         boolean exists =
                 !postgres.sql(
                                 monitor,
@@ -172,7 +179,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         try (Restoring restoring = new Restoring(stored)) {
             String fresh = restoring.name("new");
             String guest = restoring.name("guest");
-            if (stored.foreign()) {
+            if (foreign) {
                 createRole(postgres, guest, restoring);
             } else {
                 createMissingRoles(postgres, stored, restoring);
@@ -182,7 +189,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                     restoring.lasting(),
                     "CREATE DATABASE %s TEMPLATE template0 %s; REVOKE ALL ON DATABASE %s FROM PUBLIC"
                             .formatted(fresh, locale, fresh));
-            if (stored.foreign()) {
+            if (foreign) {
                 fillAsGuest(postgres, fresh, guest, stored);
             } else {
                 fill(postgres, fresh, stored);
@@ -203,8 +210,8 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                         lasting -> drop(postgres, old, lasting));
             }
             return Restoring.told(stored, exists, what)
-                    + (stored.foreign()
-                            ? ". It is another client's, so all in it belongs to role "
+                    + (foreign
+                            ? ". It is, or once was, another client's, so all in it belongs to role "
                                     + guest
                                     + ", which has no other right"
                             : "");
@@ -233,13 +240,17 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         restoring.unlessDone("Role " + role, lasting -> postgres.sql(lasting, "DROP ROLE " + role));
     }
 
+    private static String roles(Stored stored) throws IOException {
+        return new String(stored.bytes(ROLES, MOST_BYTES), UTF_8);
+    }
+
     /** A new machine has none of the owners. */
     private static void createMissingRoles(Postgres postgres, Stored stored, Restoring restoring)
             throws IOException {
-        String roles = new String(stored.bytes(ROLES, MOST_BYTES), UTF_8);
+
         String query =
                 "SELECT quote_ident(r) FROM json_array_elements_text(%s::json) r WHERE r NOT IN (SELECT rolname FROM pg_roles)"
-                        .formatted(text(roles));
+                        .formatted(text(roles(stored)));
         for (String role : postgres.sql(stored.monitor(), query).lines().toList()) {
             createRole(postgres, role, restoring);
             stored.monitor()

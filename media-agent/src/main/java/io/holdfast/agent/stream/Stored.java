@@ -115,6 +115,10 @@ public final class Stored {
                                                 "This backup has no dump at '"
                                                         + order.getFrom()
                                                         + "'; nothing was restored. Choose another one"));
+                if (order.getRevoked() && !order.getTrusted()) {
+                    monitor.warn(
+                            "Its client was revoked after this backup, so the dump counts as another client's. If it is from before the attacker came, say so in the target: METHOD://NAME?trusted");
+                }
                 String done = loading.from(stored);
                 return Outcome.newBuilder()
                         .setState(
@@ -139,9 +143,17 @@ public final class Stored {
         return job;
     }
 
-    /** Whether it is another client's. That one may be stolen, and its dump written to take over this machine. */
+    /**
+     * Whether it may have been written to take over this machine: it is another client's, or of one that was revoked since, and
+     * nobody vouches for it.
+     */
     public boolean foreign() {
-        return order.hasGrant();
+        return (order.hasGrant() || order.getRevoked()) && !trusted();
+    }
+
+    /** Whether the operator vouches for it. */
+    public boolean trusted() {
+        return order.getTrusted();
     }
 
     /** Whether nothing may be changed. */

@@ -38,7 +38,9 @@ public interface StreamMethod extends Method {
     /** A method's own parameters of an output, with those that a node adds to any. */
     static Parameters restoring(List<String> words, List<String> keys) {
         return new Parameters(words, keys)
-                .and(List.of("overwrite", "dry-run"), List.of("overwrite", "from", "without"));
+                .and(
+                        List.of("overwrite", "dry-run", "trusted"),
+                        List.of("overwrite", "from", "without"));
     }
 
     @Override

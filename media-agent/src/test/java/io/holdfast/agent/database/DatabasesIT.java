@@ -197,6 +197,22 @@ class DatabasesIT {
     }
 
     @Test
+    void aSettingOfADatabaseRunsNoCommand() throws Exception {
+        pg(
+                "postgres",
+                """
+                CREATE DATABASE sly;
+                SELECT set_config('search_path', 'a;\\! ,x;id>%s/psql-owned', false);
+                ALTER DATABASE sly SET search_path FROM CURRENT;
+                """
+                        .formatted(client.dir));
+        complete(client.restore(client.backup("postgres://sly").complete(), "postgres://tame"));
+        assertThat(client.dir.resolve("psql-owned")).doesNotExist();
+        assertThat(pg("tame", "SHOW search_path")).contains("psql-owned");
+        pg("postgres", "DROP DATABASE sly; DROP DATABASE tame");
+    }
+
+    @Test
     void aThiefsPostgresDumpRunsNoCommand() throws Exception {
         pg("postgres", "CREATE DATABASE thief");
         pg(
@@ -220,7 +236,23 @@ class DatabasesIT {
                                 "guest",
                                 "SELECT count(*), bool_or(rolcanlogin OR rolsuper) FROM t, pg_roles WHERE rolname ~ '^holdfast'"))
                 .isEqualTo("1|f");
-        complete(client.restore(backup, "postgres://trusted"));
+        Backup ofHost = client.backup("postgres://guest").complete();
+        complete(client.restore(ofHost, "postgres://again"));
+        AgentFixture.Run revoked =
+                client.restore(backup, "postgres://revoked", order -> order.setRevoked(true));
+        assertThat(revoked.outcome.getMessage()).contains("holdfast_guest_");
+        assertThat(revoked.logOf(LogLine.Level.WARNING))
+                .singleElement()
+                .asString()
+                .contains("?trusted");
+        assertThat(client.dir.resolve("pg-owned")).doesNotExist();
+        pg("postgres", "DROP DATABASE again; DROP DATABASE revoked");
+
+        complete(
+                client.restore(
+                        backup,
+                        "postgres://trusted?trusted",
+                        order -> order.setRevoked(true).setTrusted(true)));
         assertThat(client.dir.resolve("pg-owned")).as("what a superuser's restore does").exists();
         pg("postgres", "DROP DATABASE thief; DROP DATABASE guest; DROP DATABASE trusted");
     }

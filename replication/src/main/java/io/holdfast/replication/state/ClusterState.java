@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -212,20 +213,23 @@ public final class ClusterState {
         if (pieces.isEmpty()) {
             return pieces;
         }
-        Map<String, Long> revokedUntil = new HashMap<>();
+        BiPredicate<UUID, Long> revoked = revokedSince();
+        return pieces.stream()
+                .filter(job -> !revoked.test(job.client(), job.openedMicros()))
+                .toList();
+    }
+
+    /** Tells of a client and a time, in epoch microseconds, whether its agents were revoked since. Reads all revocations once. */
+    public BiPredicate<UUID, Long> revokedSince() {
+        Map<String, Long> until = new HashMap<>();
         for (VersionedResource resource : resources(Resource.Type.REVOCATION)) {
             RevocationResource revocation = RevocationResource.of(resource.resource());
             revocation
                     .subjects()
                     .forEach(subject ->
-                            revokedUntil.merge(
-                                    subject, revocation.until().getEpochSecond(), Math::max));
+                            until.merge(subject, revocation.until().getEpochSecond(), Math::max));
         }
-        return pieces.stream()
-                .filter(job ->
-                        job.openedMicros() / 1_000_000
-                                > revokedUntil.getOrDefault("agent/" + job.client(), -1L))
-                .toList();
+        return (client, micros) -> micros / 1_000_000 <= until.getOrDefault("agent/" + client, -1L);
     }
 
     /** The completed jobs whose pieces were lost with a storage. */
