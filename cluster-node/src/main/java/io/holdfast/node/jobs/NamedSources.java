@@ -152,13 +152,17 @@ final class NamedSources {
                 .toList();
     }
 
-    /** The newest pieces that have the named sources of a backup: a method may go on where its logs ended there. */
+    /** The newest pieces that have the named sources of a backup: a method may go on where its logs ended there.
+     * None from before a revocation: it would live on in an honest piece. */
     static ByteString before(ClusterState state, JobRecord backup) {
         return Wire.bytes(
                 Source.allOf(backup.job().pairs().getFirst().input()).stream()
                         .map(Source::toString)
                         .flatMap(source ->
                                 JobPlanner.known(state, backup)
+                                        .filter(job ->
+                                                !state.revokedSince()
+                                                        .test(job.client(), job.openedMicros()))
                                         .filter(job ->
                                                 job.row().filter(r -> has(r, source)).isPresent())
                                         .limit(1))
