@@ -55,6 +55,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     public Dumping dump(Identifier input) {
         String database = database(input);
         return dump -> {
+            guests(database).note(dump);
             try {
                 dump(server(input), database, dump);
             } catch (JobFailed e) {
@@ -81,7 +82,12 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                     "Restore it under another name, and copy what you need");
         }
         Optional<Instant> until = Logs.until(output);
-        return stored -> load(server(output), database, until, stored);
+        return guests(database).marking(stored -> load(server(output), database, until, stored));
+    }
+
+    /** Both methods may reach the same server. */
+    private Guests guests(String database) {
+        return new Guests(home, "mariadb", database);
     }
 
     private MariaDb server(Identifier identifier) throws IOException {

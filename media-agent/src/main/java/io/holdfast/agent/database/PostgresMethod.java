@@ -111,7 +111,10 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
     @Override
     public Dumping dump(Identifier input) {
         String database = database(input);
-        return dump -> dump(new Postgres(Server.of(home, name(), input)), database, dump);
+        return dump -> {
+            new Guests(home, name(), database).note(dump);
+            dump(new Postgres(Server.of(home, name(), input)), database, dump);
+        };
     }
 
     @Override
@@ -124,7 +127,9 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                             + ": PostgreSQL keeps logs of a whole server, not of one database",
                     "Choose a backup with --at. For any moment, back up the source pgbase://main");
         }
-        return stored -> load(new Postgres(Server.of(home, name(), output)), database, stored);
+        return new Guests(home, name(), database)
+                .marking(stored ->
+                        load(new Postgres(Server.of(home, name(), output)), database, stored));
     }
 
     private static String database(Identifier identifier) {
@@ -162,7 +167,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         JobMonitor monitor = stored.monitor();
         String what = "Database " + database;
         String locale = locale(stored);
-        // What a guest has brought stays a stranger's, also in the backups of its host.
+        // A database that was renamed has lost its mark, and may still have its guest.
         boolean foreign =
                 stored.foreign()
                         || (!stored.trusted() && roles(stored).contains("holdfast_guest_"));

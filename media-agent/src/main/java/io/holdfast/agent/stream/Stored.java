@@ -33,6 +33,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * as long as it says. What the bytes mean is for the method to doubt.
  */
 public final class Stored {
+    /** Noted in the dump of a database into which a stranger's was loaded. */
+    public static final String GUEST = "guest";
+
     private static final int MOST_NAMES = 50_000;
     private static final long MOST_MEMORY = 64L << 20;
     private static final int MOST_NAME_BYTES = 255;
@@ -115,9 +118,12 @@ public final class Stored {
                                                 "This backup has no dump at '"
                                                         + order.getFrom()
                                                         + "'; nothing was restored. Choose another one"));
-                if (order.getRevoked() && !order.getTrusted()) {
+                if (stored.foreign() && !order.hasGrant()) {
                     monitor.warn(
-                            "Its client was revoked after this backup, so the dump counts as another client's. If it is from before the attacker came, say so in the target: METHOD://NAME?trusted");
+                            (order.getRevoked()
+                                            ? "Its client was revoked after this backup"
+                                            : "A stranger's dump was loaded into this database once")
+                                    + ", so it counts as another client's. If you know that no attacker has written it, say so in the target: METHOD://NAME?trusted");
                 }
                 String done = loading.from(stored);
                 return Outcome.newBuilder()
@@ -144,11 +150,11 @@ public final class Stored {
     }
 
     /**
-     * Whether it may have been written to take over this machine: it is another client's, or of one that was revoked since, and
+     * Whether it may have been written to take over this machine: it is another client's, of one that was revoked since, or a {@link #GUEST}'s, and
      * nobody vouches for it.
      */
     public boolean foreign() {
-        return (order.hasGrant() || order.getRevoked()) && !trusted();
+        return (order.hasGrant() || order.getRevoked() || note(GUEST).isPresent()) && !trusted();
     }
 
     /** Whether the operator vouches for it. */

@@ -236,8 +236,12 @@ class DatabasesIT {
                                 "guest",
                                 "SELECT count(*), bool_or(rolcanlogin OR rolsuper) FROM t, pg_roles WHERE rolname ~ '^holdfast'"))
                 .isEqualTo("1|f");
+        pg(
+                "guest",
+                "SELECT format('REASSIGN OWNED BY %I TO postgres', rolname) FROM pg_roles WHERE rolname ~ '^holdfast' \\gexec");
         Backup ofHost = client.backup("postgres://guest").complete();
-        complete(client.restore(ofHost, "postgres://again"));
+        assertThat(client.restore(ofHost, "postgres://again").outcome.getMessage())
+                .contains("holdfast_guest_");
         AgentFixture.Run revoked =
                 client.restore(backup, "postgres://revoked", order -> order.setRevoked(true));
         assertThat(revoked.outcome.getMessage()).contains("holdfast_guest_");
@@ -612,6 +616,9 @@ class DatabasesIT {
         complete(client.restore(honest, "mariadb://guest", client::foreign));
         assertThat(whole("guest")).isEqualTo(whole("honest"));
         assertThat(maria("guest", "SHOW EVENTS")).contains("DISABLED");
+        Backup ofHost = client.backup("mariadb://guest").complete();
+        assertThat(failed(client.restore(ofHost, "mariadb://guest", Client::overwrite)))
+                .contains("only under a new name");
         assertThat(
                         failed(
                                 client.restore(
