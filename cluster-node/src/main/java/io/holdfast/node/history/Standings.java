@@ -108,6 +108,19 @@ final class Standings {
                                 - made(client.id())
                                         .filter(job -> !job.isExpired() && isAtBoth(job))
                                         .count();
+        // What is newer than the newest good backup lacks something, and is no point to go back to.
+        List<JobRecord> later =
+                newest.stream()
+                        .flatMap(good ->
+                                made(client.id())
+                                        .takeWhile(job -> job.openedMicros() > good.micros()))
+                        .filter(job ->
+                                !job.isExpired() && !job.isGoodBackup() && !lost.contains(job.id()))
+                        .toList();
+        if (points > later.size()) {
+            points -= later.size();
+            alone -= later.stream().filter(job -> !isAtBoth(job)).count();
+        }
         RecoveryTime.Measured restore = restores.get(client.id());
         return new HistoryView.Client(
                 client.id(),

@@ -250,6 +250,19 @@ class HistoryTest {
     }
 
     @Test
+    void anIncompleteBackupAfterTheNewestGoodOneIsNoPoint() throws Exception {
+        var _ = backUp(1);
+        roundAfter(Duration.ofMinutes(10));
+        JobRecord empty =
+                cluster.complete(cluster.backup(CRIT, 2), 0, Map.of(JobRecord.LACKS, "/data"));
+        local.sql.record(
+                TestCluster.FIRST,
+                new CatalogRow(empty.row().orElseThrow(), empty.pieceHeader().orElseThrow()));
+        assertThat(sentence())
+                .startsWith("Can be restored to one point, 22:13 UTC today, at one site only.");
+    }
+
+    @Test
     void theSentenceFollowsWhatCanBeRestoredAndSilenceIsNamed() throws Exception {
         assertThat(sentence()).startsWith("Cannot be restored");
         JobRecord first = backUp(1);

@@ -53,7 +53,7 @@ public record HistoryView(@Nullable String unknown, List<Client> clients, List<D
      * @param newest when the newest good backup began that can be restored; absent when there is none
      * @param atBoth whether that one is proven at both sites
      * @param trouble what needs somebody, in a sentence without its full stop; absent when nothing does
-     * @param points how many backups it has; -1 when a catalog does not answer
+     * @param points how many backups it has, but for incomplete ones after the newest good one; -1 when a catalog does not answer
      * @param pointsAtOneSite of these, not proven at both sites
      * @param sizeBytes of the sources in its newest backup; -1 when unknown
      * @param restore how long a whole restore takes; absent when none of the recent jobs tells
