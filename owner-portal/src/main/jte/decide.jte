@@ -15,16 +15,17 @@
           <li><span class="good">@template.kit.i("check")</span>Read back and compared by hash<span class="num">all the same</span></li>
           @if(test.program() != null)<li><span class="good">@template.kit.i("check")</span>Started by ${test.program()}<span class="num">without an error</span></li>@endif
         @endif
-        @if(!test.whole())<li><span class="warn">@template.kit.i("warn")</span>This backup does not have all of the system's data</li>@endif
+        @if(!test.whole())<li><span class="warn">@template.kit.i("warn")</span>This backup does not have all of the system's data, so it certifies nothing</li>@endif
       </ul>
       @template.hints(model.step().job())
       @if(!model.said().isEmpty())<p class="notice">@template.kit.i("info")<span class="said"><b>${test.program()} says:</b> ${String.join("\n", model.said())}</span></p>@endif
-      @if(back)<p>Look for yourself before you answer: on ${model.step().job().clientName()}, in <b class="path">${test.target()}</b>. That folder goes with the next test.</p>
+      @if(back && !test.job().equals(system.undecided()))<p>There is a newer test of ${system.name()}, so the folder of this one may be gone. <a href="/tests">See that test</a>.</p>
+      @elseif(back)<p>Look for yourself before you answer: on ${model.step().job().clientName()}, in <b class="path">${test.target()}</b>. That folder goes with the next test.</p>
       @else<p><a href="/systems/${system.id().toString()}/test">Fixed, test again</a>; or tell the backup team here.</p>@endif
       <div class="field"><label for="comment">Comment <small>(may stay empty)</small></label><textarea id="comment" name="comment" maxlength="${OwnerApi.Judgement.MOST_CHARS}"></textarea></div>
       <%-- Both answers look alike: the owner decides, not the design. --%>
       <div class="answer">
-        @if(back)<button class="btn" name="satisfied" value="yes"><span class="good">@template.kit.i("check")</span>Yes, I am satisfied</button>@endif
+        @if(back && test.whole())<button class="btn" name="satisfied" value="yes"><span class="good">@template.kit.i("check")</span>Yes, I am satisfied</button>@endif
         <button class="btn" name="satisfied" value="no"><span class="bad">@template.kit.i("cross")</span>No, something is wrong</button>
       </div>
       <p class="note">Your answer is signed with your key, and cannot be changed.</p>

@@ -427,7 +427,7 @@ public class RestorePages {
                                 new OwnerApi.Judgement(
                                         stay.api().restoreTest(id),
                                         answer.equals("yes"),
-                                        stay.field("comment").replace("\r", "").strip()));
+                                        stay.text("comment")));
         return stay.saved("/jobs/" + id, "Your verdict is kept", saved);
     }
 }

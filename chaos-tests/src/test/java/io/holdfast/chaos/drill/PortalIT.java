@@ -391,9 +391,24 @@ class PortalIT extends PortalWalk {
         browser.press("Yes, I am satisfied");
         browser.await(browser.page.getByText("for now at one site only"));
 
+        certifyNothing();
+
         holdfast(0, "portal revoke main --yes");
         cluster.await(
                 () -> browser.page.request().get(PORTAL + "/tests").text(),
                 page -> !page.contains("crit"));
+    }
+
+    /** The source's disk was not mounted. */
+    private void certifyNothing() throws Exception {
+        Files.move(cluster.source, cluster.folder.resolve("away"));
+        Files.createDirectory(cluster.source);
+        UUID empty = cluster.holdfast.backup("crit", false).piece();
+        browser.open("/systems/" + system + "/test?point=" + empty);
+        browser.press("Continue");
+        browser.await("Ready to test crit");
+        browser.press("Start the test");
+        browser.await("Is it good enough");
+        assertThat(main()).contains("certifies nothing").doesNotContain("Yes, I am satisfied");
     }
 }

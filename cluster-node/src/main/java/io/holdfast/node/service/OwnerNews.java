@@ -105,7 +105,9 @@ final class OwnerNews {
         String kind =
                 failed
                         ? "failed"
-                        : test ? "tested" : job.state() == JobState.COMPLETE ? "done" : "warned";
+                        : test && record.state().resource(job.id()).isEmpty() // its verdict
+                                ? "tested"
+                                : job.state() == JobState.COMPLETE ? "done" : "warned";
         String how =
                 switch (kind) {
                     case "failed" -> "has failed";

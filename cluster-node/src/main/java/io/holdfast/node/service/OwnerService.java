@@ -243,9 +243,9 @@ public final class OwnerService implements OwnerApi {
                             + Judgement.MOST_CHARS
                             + " characters at most");
         }
-        if (judgement.satisfied() && !test.result().succeeded()) {
+        if (judgement.satisfied() && !(test.result().succeeded() && test.whole())) {
             throw refused(
-                    "a restore that has failed certifies nothing",
+                    "a restore that has failed, or of a backup that lacks something, certifies nothing",
                     "Say that you are not satisfied, or test again");
         }
         Optional<Resource> before =
