@@ -112,8 +112,11 @@ public final class CatalogPump {
                     // A database that several catalogs share has rows of them all.
                     Optional<String> only =
                             catalogs.size() == 1 ? Optional.empty() : Optional.of(catalog.name());
-                    // The other site may never have heard of these.
-                    remember(lookup, lookup.state().unprotectedPieces(), here.get());
+                    if (!lookup.state()
+                            .unprotectedPieces()
+                            .isEmpty()) { // the other site may never have heard of these
+                        remember(lookup, here.get());
+                    }
                     level &= carry(here.get(), there.get(), only);
                     level &= carry(there.get(), here.get(), only);
                     continue;
@@ -121,7 +124,7 @@ public final class CatalogPump {
                 if (here.isPresent()) {
                     var _ = here.get().status();
                     if (lookup.state().hasOneSite()) {
-                        remember(lookup, lookup.state().jobs(), here.get());
+                        remember(lookup, here.get());
                         continue;
                     }
                 }
@@ -132,7 +135,7 @@ public final class CatalogPump {
                 }
             }
             level = false;
-            here.ifPresent(end -> remember(lookup, lookup.state().jobs(), end));
+            here.ifPresent(end -> remember(lookup, end));
         }
         silences.round(silent, System.currentTimeMillis() * 1_000);
         if (level && isDue(sweep, sweepEvery)) {
@@ -271,11 +274,8 @@ public final class CatalogPump {
         return waiting == 0;
     }
 
-    /** A new database gets its rows of these jobs from the record, and the rest from the other site. */
-    private void remember(RecordView lookup, List<JobRecord> jobs, End here) {
-        if (jobs.isEmpty()) {
-            return;
-        }
+    /** A new database gets the rows that the record knows, and the rest from the other site. */
+    private void remember(RecordView lookup, End here) {
         Set<String> own =
                 lookup.catalogs().stream()
                         .filter(c ->
@@ -289,7 +289,7 @@ public final class CatalogPump {
                 return;
             }
             List<CatalogRow> rows = new ArrayList<>();
-            for (JobRecord job : jobs) {
+            for (JobRecord job : lookup.state().jobs()) {
                 if (job.row().isPresent()
                         && job.pieceHeader().isPresent()
                         && job.expiredMicros() == 0

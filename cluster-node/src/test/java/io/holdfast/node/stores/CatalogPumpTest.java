@@ -203,6 +203,16 @@ class CatalogPumpTest {
     }
 
     @Test
+    void whileDrIsSilent_aNewDatabaseHasTheProtectedPiecesToo() throws Exception {
+        cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
+        cluster.complete(cluster.backup(TestCluster.CRIT, 2));
+        dr = new Served(dr.database(), Endpoint.of(DR, 1));
+        Served fresh = local("main", 1);
+        assertThat(pump.round()).isFalse();
+        assertThat(fresh.pieces()).hasSize(2);
+    }
+
+    @Test
     void aBackupThatWasOvertakenNeedsNobody() throws Exception {
         JobRecord large = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
         CatalogRow overtaken =
