@@ -169,7 +169,8 @@ record Volume(Path home, String name, String what, String type, List<String> opt
 
         private void clear() throws IOException {
             // A folder that is no mount point is empty, and goes.
-            if (Files.exists(volume.mountPoint()) && !volume.mountPoint().toFile().delete()) {
+            // Of a mount that has gone stale, nobody can say that it exists.
+            if (!Files.notExists(volume.mountPoint()) && !volume.mountPoint().toFile().delete()) {
                 Program.of("umount", "--lazy", volume.mountPoint().toString())
                         .silentFor(LIMIT)
                         .run(lasting, InputStream.nullInputStream());
