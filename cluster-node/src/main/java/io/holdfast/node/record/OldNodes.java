@@ -29,11 +29,13 @@ public final class OldNodes {
         this.versions = versions;
     }
 
-    /** Whether a node of the first release answers. */
-    public boolean areThere() {
+    /** Whether all the other nodes, which are so many, answer that they run a later release than the first. */
+    public boolean areNone(int others) {
         return versions.get().values().stream()
-                .flatMap(said -> Release.parse(said).stream())
-                .anyMatch(runs -> runs.compareTo(SECOND) < 0);
+                        .flatMap(said -> Release.parse(said).stream())
+                        .filter(runs -> runs.compareTo(SECOND) >= 0)
+                        .count()
+                >= others;
     }
 
     /** Refuses a command that some node could not follow. @throws ApiException REFUSED, naming the node */

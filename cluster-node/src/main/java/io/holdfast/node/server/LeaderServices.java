@@ -54,6 +54,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -586,10 +587,11 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     @Override
     public boolean isLevel() {
         long index = log.appliedIndex();
-        // An older node would refuse the move's entry for any piece.
-        return (log.oldNodes().areThere()
-                                ? log.state().unprotectedPieces()
-                                : log.state().awaitedPieces())
+        int nodes = Stream.of(Site.values()).mapToInt(at -> mbr.get().nodes(at).size()).sum();
+        // An older node would refuse the move's entry for any piece, also one that is down now.
+        return (log.oldNodes().areNone(nodes - 1)
+                                ? log.state().awaitedPieces()
+                                : log.state().unprotectedPieces())
                         .isEmpty()
                 && pump.round()
                 && log.protectedIndex() >= index;

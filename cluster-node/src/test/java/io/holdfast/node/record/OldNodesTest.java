@@ -1,5 +1,6 @@
 package io.holdfast.node.record;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.replication.state.Command;
@@ -60,5 +61,12 @@ class OldNodesTest {
 
     private static Command client(TestCluster cluster) {
         return put(cluster.state().resource(TestCluster.CRIT).orElseThrow().resource());
+    }
+
+    @Test
+    void aNodeThatIsSilentMayBeAnOldOne() {
+        assertThat(upgraded.areNone(2)).isTrue();
+        assertThat(upgraded.areNone(3)).isFalse();
+        assertThat(mixed.areNone(2)).isFalse();
     }
 }
