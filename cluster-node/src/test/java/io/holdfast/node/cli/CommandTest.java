@@ -1610,7 +1610,7 @@ class CommandTest {
         Files.writeString(hosts, "name\nh1\nh3\n");
         Result again = asked(add);
         assertThat(again.out()).contains("client/h3/local").doesNotContain("client/h1");
-        assertThat(again.err()).contains("1 that were there");
+        assertThat(again.err()).contains("1 that was there");
     }
 
     @Test
