@@ -73,8 +73,9 @@ class SitesIT {
                     () -> c.holdfast.say("switchover", "--to", "local", "--yes"),
                     said -> said.exit() == 0);
             c.await(() -> remove(c, "witness"), said -> said.exit() == 0);
-            assertThat(remove(c, "witness").out())
-                    .as("as after an interruption")
+            Commands.Said again = remove(c, "witness");
+            assertThat(again.out())
+                    .as("as after an interruption: " + again.err())
                     .contains("revoked");
             c.backup();
             awaitSync(c, "local");
