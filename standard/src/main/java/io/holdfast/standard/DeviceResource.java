@@ -1,5 +1,8 @@
 package io.holdfast.standard;
 
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -13,11 +16,29 @@ import java.util.UUID;
  * @param storage where the media agent that owns it listens, with a port
  * @param location folder under which every client has its own, for example {@code /mtree/backup}; or the
  *     bucket that its storage is to keep its backups in, as {@code s3://bucket/prefix}
+ * @param storages the nodes, of both sites, that are to serve as its storage together: see {@link PoolResource}. A site of which
+ *     none is named stays as it is
+ * @param moveRate bytes that each of them may fetch from the others within a second
  */
-public record DeviceResource(String name, String ip, Endpoint storage, String location) {
+public record DeviceResource(String name, String ip, Endpoint storage, String location, List<String> storages, long moveRate) {
+    /** The usual {@link #moveRate}. */
+    public static final long MOVE_RATE = 50_000_000;
+
+    /** One that wishes no pool. */
+    public DeviceResource(String name, String ip, Endpoint storage, String location) {
+        this(name, ip, storage, location, List.of(), MOVE_RATE);
+    }
+
     /** Checks every field. */
     public DeviceResource {
         ResourceInfo.require("device name", name);
+        storages = List.copyOf(storages);
+        if (Set.copyOf(storages).size() != storages.size() || storages.contains("")) {
+            throw new FormatException("device storages", String.join(",", storages), 0, "nodes with commas between, each once");
+        }
+        if (!storages.isEmpty() && location.startsWith(BucketLocation.SCHEME)) {
+            throw new FormatException("device location", location, 0, "a path: a pool keeps nothing in a bucket");
+        }
         var _ = Endpoint.ofHost(ip);
         if (storage.port().isEmpty()) {
             throw new FormatException(
@@ -51,15 +72,16 @@ public record DeviceResource(String name, String ip, Endpoint storage, String lo
                 resource.name(),
                 info.text("ip"),
                 info.parse("storage", Endpoint::parse),
-                info.text("location"));
+                info.text("location"),
+ info.optional("storages").map(text -> List.of(text.strip().split("\\s*,\\s*", -1))).orElse(List.of()),
+ info.optional("moveRate").map(text -> info.parse("moveRate", text, ByteSize::parse)).orElse(MOVE_RATE));
     }
 
     /** The resource of this view. */
     public Resource toResource(UUID id) {
-        return ResourceInfo.resource(
-                id,
-                Resource.Type.DEVICE,
-                name,
-                Map.of("ip", ip, "storage", storage.toString(), "location", location));
-    }
+        Map<String, String> info = new TreeMap<>(Map.of("ip", ip, "storage", storage.toString(), "location", location));
+ if (!storages.isEmpty()) { info.put("storages", String.join(",", storages)); }
+ if (moveRate != MOVE_RATE) { info.put("moveRate", ByteSize.of(moveRate)); }
+ return ResourceInfo.resource(id, Resource.Type.DEVICE, name, info);
+}
 }

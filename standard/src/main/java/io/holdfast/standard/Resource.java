@@ -58,7 +58,9 @@ public record Resource(
         GROUP,
         /** A backup storage: an address that a storage media agent owns. */
         DEVICE,
-        /** When jobs start. */
+        /** The storages of one site that serve as one, and who of them keeps which chunks. */
+POOL,
+/** When jobs start. */
         SCHEDULE,
         /** How long data is kept, and what a green job needs. */
         POLICY,

@@ -208,7 +208,7 @@ class FormatsTest {
                                 case CATALOG -> CatalogResource.of(resource).toResource(ID);
                                 case REPLICATION -> ReplicationResource.of(resource).toResource(ID);
                                 case DOMAIN_KEY -> DomainKeyResource.of(resource).toResource(ID);
-                                case GROUP_RESTORE -> resource;
+                                case GROUP_RESTORE, POOL -> resource;
                                 case APPROVAL, FOUR_EYES -> resource;
                                 case REHEARSAL -> RehearsalResource.of(resource).toResource(ID);
                                 case INVITATION, METHOD, VENDOR -> resource;

@@ -78,7 +78,7 @@ public final class OldNodes {
                     INVITATION,
                     METHOD,
                     OWNER,
-                    OWNER_NOTE,
+                    OWNER_NOTE, POOL,
                     PORTAL,
                     SIGN_ON,
                     VENDOR,
@@ -94,8 +94,8 @@ public final class OldNodes {
                                                     .anyMatch(Source::isNamed));
             case SCHEDULE ->
                     Optional.of(SECOND).filter(_ -> ScheduleResource.of(resource).holdsBack());
-            case CATALOG,
-                    DEVICE,
+            case DEVICE -> Optional.of(SECOND).filter(_ -> resource.info().containsKey("storages"));
+case CATALOG,
                     DOMAIN_KEY,
                     GROUP,
                     OPERATOR,

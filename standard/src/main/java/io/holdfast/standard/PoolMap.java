@@ -1,0 +1,195 @@
+package io.holdfast.standard;
+
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Which member of a pool keeps which chunks. The id of a chunk falls into one of {@value #PARTITIONS} partitions, and each
+ * partition has an owner. Where that one is absent, another member stands in: the same one, whoever asks.
+ *
+ * @param version 1 for a pool's first map, one more with each new one
+ * @param members 1 to {@value #MAX_MEMBERS}, each once
+ * @param owners for each partition, the place of its owner in {@code members}
+ */
+public record PoolMap(long version, List<Member> members, List<Integer> owners) {
+    /** Of every pool. */
+    public static final int PARTITIONS = 1024;
+
+    /** Of one pool. */
+    public static final int MAX_MEMBERS = 16;
+
+    /** Gives each partition to the node that draws the highest lot for it: a new node takes, and nothing else moves. */
+    public static final Placer RENDEZVOUS =
+            nodes ->
+                    IntStream.range(0, PARTITIONS)
+                            .mapToObj(partition -> highest(nodes, Set.of(), partition))
+                            .toList();
+
+    /** Shares out the partitions. */
+    public interface Placer {
+        /** For each partition, the place of its owner in {@code nodes}. */
+        List<Integer> owners(List<String> nodes);
+    }
+
+    /**
+     * A storage of a pool.
+     *
+     * @param node the id in its certificate
+     * @param endpoint where it is dialled, with a port
+     */
+    public record Member(String node, Endpoint endpoint) {
+        /** Checks both. */
+        public Member {
+            if (!node.matches("[a-z0-9][a-z0-9-]{0,39}") || endpoint.port().isEmpty()) {
+                throw new FormatException(
+                        "member of a pool", node + "@" + endpoint, 0, "NODE@HOST:PORT");
+            }
+        }
+
+        /** Reads what {@link #print} wrote. */
+        static List<Member> parse(String text) {
+            List<Member> members = new ArrayList<>();
+            for (String one : text.isEmpty() ? new String[0] : text.split(",", -1)) {
+                int at = one.indexOf('@');
+                if (at < 0) {
+                    throw new FormatException("member of a pool", one, 0, "NODE@HOST:PORT");
+                }
+                members.add(
+                        new Member(one.substring(0, at), Endpoint.parse(one.substring(at + 1))));
+            }
+            return members;
+        }
+
+        static String print(List<Member> members) {
+            return members.stream()
+                    .map(member -> member.node + "@" + member.endpoint)
+                    .collect(Collectors.joining(","));
+        }
+    }
+
+    /** Copies the lists, and checks them. */
+    public PoolMap {
+        members = List.copyOf(members);
+        owners = List.copyOf(owners);
+        int count = members.size();
+        if (version < 1
+                || count < 1
+                || count > MAX_MEMBERS
+                || members.stream().map(Member::node).distinct().count() != count) {
+            throw new FormatException(
+                    "pool map",
+                    version + " " + Member.print(members),
+                    0,
+                    "a version from 1 on, and 1 to " + MAX_MEMBERS + " members, each once");
+        }
+        if (owners.size() != PARTITIONS || owners.stream().anyMatch(o -> o < 0 || o >= count)) {
+            throw new FormatException(
+                    "pool map",
+                    owners.size() + " owners",
+                    0,
+                    "a member for each of " + PARTITIONS + " partitions");
+        }
+    }
+
+    /** A map of these members. */
+    public static PoolMap of(long version, List<Member> members, Placer placer) {
+        return new PoolMap(
+                version, members, placer.owners(members.stream().map(Member::node).toList()));
+    }
+
+    /** The partition of an id that begins with these eight bytes. */
+    public static int partition(long prefix) {
+        return (int) (prefix >>> Long.SIZE - Integer.numberOfTrailingZeros(PARTITIONS));
+    }
+
+    /** The ids of the members, in their order. */
+    public List<String> nodes() {
+        return members.stream().map(Member::node).toList();
+    }
+
+    /**
+     * Who keeps the chunk whose id begins so.
+     *
+     * @param absent nodes that keep nothing now; not all of them
+     */
+    public Member owner(long prefix, Set<String> absent) {
+        int partition = partition(prefix);
+        Member owner = members.get(owners.get(partition));
+        return absent.contains(owner.node())
+                ? members.get(highest(nodes(), absent, partition))
+                : owner;
+    }
+
+    /** Whether that is this node, with nobody absent. */
+    public boolean isOwner(String node, long prefix) {
+        return owner(prefix, Set.of()).node().equals(node);
+    }
+
+    /** How many partitions a node owns. */
+    public int share(String node) {
+        int place = nodes().indexOf(node);
+        return (int) owners.stream().filter(owner -> owner == place).count();
+    }
+
+    private static int highest(List<String> nodes, Set<String> absent, int partition) {
+        int best = -1;
+        long bestLot = 0;
+        for (int i = 0; i < nodes.size(); i++) {
+            long lot = lot(nodes.get(i), partition);
+            if (!absent.contains(nodes.get(i)) && (best < 0 || lot > bestLot)) {
+                best = i;
+                bestLot = lot;
+            }
+        }
+        if (best < 0) {
+            throw new FormatException("absent members", absent.toString(), 0, "not all of them");
+        }
+        return best;
+    }
+
+    /** The last steps of SplitMix64, over the partition and each letter of the name. Every program must draw the same. */
+    private static long lot(String node, int partition) {
+        long z = partition;
+        for (int i = 0; i < node.length(); i++) {
+            z += 0x9e3779b97f4a7c15L * node.charAt(i);
+            z = (z ^ z >>> 30) * 0xbf58476d1ce4e5b9L;
+            z = (z ^ z >>> 27) * 0x94d049bb133111ebL;
+            z ^= z >>> 31;
+        }
+        return z;
+    }
+
+    /** {@code VERSION NODE@HOST:PORT,... OWNERS}, with one hexadecimal digit for each partition. */
+    public String print() {
+        StringBuilder text = new StringBuilder(version + " " + Member.print(members) + " ");
+        owners.forEach(owner -> text.append(Character.forDigit(owner, MAX_MEMBERS)));
+        return text.toString();
+    }
+
+    /** Reads what {@link #print} wrote. @throws FormatException for anything else */
+    public static PoolMap parse(String text) {
+        String[] words = text.length() > 8 * PARTITIONS ? new String[0] : text.split(" ", -1);
+        if (words.length != 3
+                || !words[0].matches("[0-9]{1,18}")
+                || !words[2].chars().allMatch(HexFormat::isHexDigit)) {
+            throw new FormatException(
+                    "pool map",
+                    text.substring(0, Math.min(text.length(), 100)),
+                    0,
+                    "VERSION NODE@HOST:PORT,... OWNERS");
+        }
+        return new PoolMap(
+                Long.parseLong(words[0]),
+                Member.parse(words[1]),
+                words[2].chars().map(HexFormat::fromHexDigit).boxed().toList());
+    }
+
+    @Override
+    public String toString() {
+        return "map " + version + " of " + String.join(", ", nodes());
+    }
+}
