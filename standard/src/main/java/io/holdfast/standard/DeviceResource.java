@@ -20,7 +20,13 @@ import java.util.UUID;
  *     none is named stays as it is
  * @param moveRate bytes that each of them may fetch from the others within a second
  */
-public record DeviceResource(String name, String ip, Endpoint storage, String location, List<String> storages, long moveRate) {
+public record DeviceResource(
+        String name,
+        String ip,
+        Endpoint storage,
+        String location,
+        List<String> storages,
+        long moveRate) {
     /** The usual {@link #moveRate}. */
     public static final long MOVE_RATE = 50_000_000;
 
@@ -34,10 +40,15 @@ public record DeviceResource(String name, String ip, Endpoint storage, String lo
         ResourceInfo.require("device name", name);
         storages = List.copyOf(storages);
         if (Set.copyOf(storages).size() != storages.size() || storages.contains("")) {
-            throw new FormatException("device storages", String.join(",", storages), 0, "nodes with commas between, each once");
+            throw new FormatException(
+                    "device storages",
+                    String.join(",", storages),
+                    0,
+                    "nodes with commas between, each once");
         }
         if (!storages.isEmpty() && location.startsWith(BucketLocation.SCHEME)) {
-            throw new FormatException("device location", location, 0, "a path: a pool keeps nothing in a bucket");
+            throw new FormatException(
+                    "device location", location, 0, "a path: a pool keeps nothing in a bucket");
         }
         var _ = Endpoint.ofHost(ip);
         if (storage.port().isEmpty()) {
@@ -73,15 +84,25 @@ public record DeviceResource(String name, String ip, Endpoint storage, String lo
                 info.text("ip"),
                 info.parse("storage", Endpoint::parse),
                 info.text("location"),
- info.optional("storages").map(text -> List.of(text.strip().split("\\s*,\\s*", -1))).orElse(List.of()),
- info.optional("moveRate").map(text -> info.parse("moveRate", text, ByteSize::parse)).orElse(MOVE_RATE));
+                info.optional("storages")
+                        .map(text -> List.of(text.strip().split("\\s*,\\s*", -1)))
+                        .orElse(List.of()),
+                info.optional("moveRate")
+                        .map(text -> info.parse("moveRate", text, ByteSize::parse))
+                        .orElse(MOVE_RATE));
     }
 
     /** The resource of this view. */
     public Resource toResource(UUID id) {
-        Map<String, String> info = new TreeMap<>(Map.of("ip", ip, "storage", storage.toString(), "location", location));
- if (!storages.isEmpty()) { info.put("storages", String.join(",", storages)); }
- if (moveRate != MOVE_RATE) { info.put("moveRate", ByteSize.of(moveRate)); }
- return ResourceInfo.resource(id, Resource.Type.DEVICE, name, info);
-}
+        Map<String, String> info =
+                new TreeMap<>(
+                        Map.of("ip", ip, "storage", storage.toString(), "location", location));
+        if (!storages.isEmpty()) {
+            info.put("storages", String.join(",", storages));
+        }
+        if (moveRate != MOVE_RATE) {
+            info.put("moveRate", ByteSize.of(moveRate));
+        }
+        return ResourceInfo.resource(id, Resource.Type.DEVICE, name, info);
+    }
 }

@@ -59,8 +59,8 @@ public record Resource(
         /** A backup storage: an address that a storage media agent owns. */
         DEVICE,
         /** The storages of one site that serve as one, and who of them keeps which chunks. */
-POOL,
-/** When jobs start. */
+        POOL,
+        /** When jobs start. */
         SCHEDULE,
         /** How long data is kept, and what a green job needs. */
         POLICY,

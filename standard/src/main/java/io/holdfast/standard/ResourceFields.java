@@ -34,7 +34,9 @@ public final class ResourceFields {
                     Map.entry(Resource.Type.ALERT, AlertResource.FIELDS),
                     Map.entry(Resource.Type.CONTACT, List.of("phone", "site")),
                     Map.entry(Resource.Type.GROUP, List.of("schedule", "policy", "device")),
-                    Map.entry(Resource.Type.DEVICE, List.of("ip", "storage", "location", "storages", "moveRate")),
+                    Map.entry(
+                            Resource.Type.DEVICE,
+                            List.of("ip", "storage", "location", "storages", "moveRate")),
                     Map.entry(Resource.Type.SCHEDULE, ScheduleResource.FIELDS),
                     Map.entry(
                             Resource.Type.POLICY,
@@ -101,7 +103,7 @@ public final class ResourceFields {
                     case OWNER -> OwnerResource.of(resource).toResource(id);
                     case OPERATOR -> OperatorResource.of(resource).toResource(id);
                     case GROUP_RESTORE -> resource;
-case POOL -> PoolResource.of(resource).toResource(id);
+                    case POOL -> PoolResource.of(resource).toResource(id);
                     case INVITATION, REVOCATION, METHOD, VENDOR -> resource;
                 };
         return new Resource(

@@ -78,7 +78,8 @@ public final class OldNodes {
                     INVITATION,
                     METHOD,
                     OWNER,
-                    OWNER_NOTE, POOL,
+                    OWNER_NOTE,
+                    POOL,
                     PORTAL,
                     SIGN_ON,
                     VENDOR,
@@ -95,14 +96,7 @@ public final class OldNodes {
             case SCHEDULE ->
                     Optional.of(SECOND).filter(_ -> ScheduleResource.of(resource).holdsBack());
             case DEVICE -> Optional.of(SECOND).filter(_ -> resource.info().containsKey("storages"));
-case CATALOG,
-                    DOMAIN_KEY,
-                    GROUP,
-                    OPERATOR,
-                    POLICY,
-                    REHEARSAL,
-                    REPLICATION,
-                    REVOCATION ->
+            case CATALOG, DOMAIN_KEY, GROUP, OPERATOR, POLICY, REHEARSAL, REPLICATION, REVOCATION ->
                     Optional.empty();
         };
     }

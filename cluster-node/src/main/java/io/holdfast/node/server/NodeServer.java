@@ -80,7 +80,6 @@ import io.holdfast.node.site.StateFollower;
 import io.holdfast.node.stores.CatalogPump;
 import io.holdfast.node.stores.DiskWatch;
 import io.holdfast.node.stores.Shipping;
-import io.holdfast.node.stores.StoreCare;
 import io.holdfast.node.view.MethodNeeds;
 import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.node.view.RecordLog;
@@ -284,56 +283,16 @@ final class NodeServer implements AutoCloseable {
         actions.closedState().ifPresent(log::remember);
 
         // Bytes and catalog.
-        DataServers data = new DataServers(config, started::add);
-        Optional<FolderChunkStore> folder = data.openStore(ownStore);
-        Supplier<List<Fact>> copying = data.copyRecord(raft, log, guard, events);
+        StorageParts storage =
+                new StorageParts(config, started::add, log, guard, mbrFile::current, alarms, clock);
+        storage.open(ownStore, raft, events, revocations);
+        Optional<FolderChunkStore> folder = storage.folder();
         Optional<ChunkStore> store = folder.map(s -> s);
-        Optional<TlsMaterial> storageTls = Optional.empty();
-        if (store.isPresent()) {
-            storageTls = Optional.of(TlsMaterial.load(config.storageIdentity().orElseThrow()));
-            storageTls.get().obey(revocations);
-        }
-        Optional<Endpoint> served =
-                store.map(_ -> config.listen().at(config.listen().storage().orElseThrow()));
-        Shipping shipping =
-                own(
-                        new Shipping(
-                                site,
-                                store,
-                                served,
-                                log,
-                                guard::max,
-                                cluster,
-                                storageTls.orElse(null),
-                                mbrFile::current,
-                                alarms,
-                                config.data().resolve("ship"),
-                                config.collection().grace(),
-                                clock));
+        Shipping shipping = storage.ship(cluster);
         AtomicReference<Rehearsals> rehearsalsRef = new AtomicReference<>();
-        Optional<StoreCare> care = Optional.empty();
-        if (folder.isPresent()) {
-            StoreCare own =
-                    own(
-                            new StoreCare(
-                                    folder.get(),
-                                    served.orElseThrow(),
-                                    site,
-                                    log,
-                                    shipping,
-                                    config.data().resolve("ship"),
-                                    clock));
-            care = Optional.of(own);
-            data.serveStorage(
-                    folder.get(),
-                    own.verifier(),
-                    storageTls.orElseThrow(),
-                    guard,
-                    cluster,
-                    alarms,
-                    epoch ->
-                            DataServers.here(epoch, log, controllerRef.get(), rehearsalsRef.get()));
-        }
+        storage.serve(
+                shipping,
+                epoch -> DataServers.here(epoch, log, controllerRef.get(), rehearsalsRef.get()));
         PieceGate gate = DataServers.gate(store, peers, log, site, controllerRef::get);
         Optional<CatalogDatabase> catalog =
                 own(new CatalogServer(config, tls, guard, gate, alarms, fatal)).start(log::state);
@@ -467,9 +426,7 @@ final class NodeServer implements AutoCloseable {
                                                 agents.facts(),
                                                 console.facts(),
                                                 MethodNeeds.facts(methods.failures()),
-                                                copying.get().stream(),
-                                                folder.stream()
-                                                        .map(s -> DataServers.index(config, s)))
+                                                storage.facts())
                                         .<Fact>flatMap(facts -> facts)
                                         .toList(),
                         alarms,
@@ -518,7 +475,9 @@ final class NodeServer implements AutoCloseable {
                         new SecureRandom());
         rehearsalsRef.set(rehearsals);
         Certificates certificates =
-                own(files.certificates(tls, storageTls, revocations, log, controller::role, clock));
+                own(
+                        files.certificates(
+                                tls, storage.tls(), revocations, log, controller::role, clock));
         certificatesRef.set(certificates);
         metrics.tells(certificates::known);
         SiteRoster roster = new SiteRoster(raft, log, watch, controller::state);
@@ -587,7 +546,7 @@ final class NodeServer implements AutoCloseable {
         group.start(controller.tempo());
         shipping.start(controller);
         own(alerts).start(controller, attention);
-        care.ifPresent(StoreCare::start);
+        storage.start(controller.tempo());
         certificates.start(controller.tempo());
         own(clerk).start(controller.tempo());
         List<Object> parts = new ArrayList<>(List.of(api));

@@ -188,7 +188,10 @@ public final class Divergence {
         touched.removeIf(id ->
                 Stream.of(fork.base(), end)
                         .map(resources -> resources.get(id))
-                        .anyMatch(one -> one != null && (one.type() == Resource.Type.GROUP_RESTORE || one.type() == Resource.Type.POOL)));
+                        .anyMatch(one ->
+                                one != null
+                                        && (one.type() == Resource.Type.GROUP_RESTORE
+                                                || one.type() == Resource.Type.POOL)));
         return new ReturnReport(
                 lineage,
                 theirs.epoch(),

@@ -1,0 +1,151 @@
+package io.holdfast.node.server;
+
+import io.holdfast.agent.Alarms;
+import io.holdfast.agent.epoch.EpochGuard;
+import io.holdfast.agent.storage.CollectorService;
+import io.holdfast.agent.tls.RevocationList;
+import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.node.config.ConfigException;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.OwnStore;
+import io.holdfast.node.record.ClusterLog;
+import io.holdfast.node.record.Tempo;
+import io.holdfast.node.stores.Shipping;
+import io.holdfast.node.stores.StoreCare;
+import io.holdfast.node.view.Needs.Fact;
+import io.holdfast.replication.raft.RaftHost;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Mbr;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** Wires what a node does with its chunk store, in the order of the methods here. On a node without one, nothing runs. */
+final class StorageParts {
+    private final NodeConfig config;
+    private final Consumer<AutoCloseable> started;
+    private final DataServers data;
+    private final ClusterLog log;
+    private final EpochGuard guard;
+    private final Supplier<Mbr> mbr;
+    private final Alarms alarms;
+    private final InstantSource clock;
+
+    private Optional<FolderChunkStore> folder = Optional.empty();
+    private Optional<TlsMaterial> tls = Optional.empty();
+    private Optional<StoreCare> care = Optional.empty();
+    private Supplier<List<Fact>> copying = List::of;
+
+    /** @param started is given each part that must be closed when the node ends */
+    StorageParts(
+            NodeConfig config,
+            Consumer<AutoCloseable> started,
+            ClusterLog log,
+            EpochGuard guard,
+            Supplier<Mbr> mbr,
+            Alarms alarms,
+            InstantSource clock) {
+        this.config = config;
+        this.started = started;
+        this.data = new DataServers(config, started);
+        this.log = log;
+        this.guard = guard;
+        this.mbr = mbr;
+        this.alarms = alarms;
+        this.clock = clock;
+    }
+
+    /** Opens the store, and keeps a copy of the record in it. */
+    void open(OwnStore ownStore, RaftHost raft, RaftFan events, RevocationList revocations)
+            throws IOException, ConfigException {
+        folder = data.openStore(ownStore);
+        copying = data.copyRecord(raft, log, guard, events);
+        if (folder.isPresent()) {
+            tls = Optional.of(TlsMaterial.load(config.storageIdentity().orElseThrow()));
+            tls.get().obey(revocations);
+        }
+    }
+
+    /** What ships it to the other site; not started. */
+    Shipping ship(UUID cluster) {
+        return own(
+                new Shipping(
+                        config.site(),
+                        folder.map(store -> store),
+                        folder.map(_ -> served()),
+                        log,
+                        guard::max,
+                        cluster,
+                        tls.orElse(null),
+                        mbr,
+                        alarms,
+                        config.data().resolve("ship"),
+                        config.collection().grace(),
+                        clock));
+    }
+
+    /** Lets agents, nodes and other storages come. */
+    void serve(Shipping shipping, Function<Epoch, CollectorService.Local> here) throws IOException {
+        if (folder.isEmpty()) {
+            return;
+        }
+        TlsMaterial identity = tls.orElseThrow();
+        StoreCare own =
+                own(
+                        new StoreCare(
+                                folder.get(),
+                                served(),
+                                config.site(),
+                                log,
+                                shipping,
+                                config.data().resolve("ship"),
+                                clock));
+        care = Optional.of(own);
+        data.serveStorage(
+                folder.get(),
+                own.verifier(),
+                identity,
+                guard,
+                identity.identity().cluster(),
+                alarms,
+                here);
+    }
+
+    /** Begins what runs by itself. */
+    void start(Tempo tempo) {
+        care.ifPresent(StoreCare::start);
+    }
+
+    Optional<FolderChunkStore> folder() {
+        return folder;
+    }
+
+    /** The certificate of role storage. */
+    Optional<TlsMaterial> tls() {
+        return tls;
+    }
+
+    /** What may need somebody. */
+    Stream<Fact> facts() {
+        return Stream.concat(
+                copying.get().stream(),
+                folder.stream().map(store -> DataServers.index(config, store)));
+    }
+
+    private Endpoint served() {
+        return config.listen().at(config.listen().storage().orElseThrow());
+    }
+
+    private <T extends AutoCloseable> T own(T part) {
+        started.accept(part);
+        return part;
+    }
+}
