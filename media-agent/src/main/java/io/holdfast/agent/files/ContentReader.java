@@ -55,7 +55,7 @@ final class ContentReader {
     Optional<FileContent> read(
             SourceFolder folder, byte[] name, byte[] relative, FileCache.@Nullable Known known)
             throws IOException {
-        return read(folder, name, relative, chunksOf(known), false);
+        return read(folder, name, relative, FileCache.byFingerprint(known, lacking), false);
     }
 
     /** Reads the files of a {@link Bundle} into one chunk; one that is not tiny any more gets its own. */
@@ -64,7 +64,7 @@ final class ContentReader {
         Map<ByteBuffer, Reference> had = new HashMap<>();
         int total = 0;
         for (UnreadFile file : files) {
-            had.putAll(chunksOf(file.before()));
+            had.putAll(FileCache.byFingerprint(file.before(), lacking));
             Optional<FileContent> content =
                     read(file.folder(), file.name(), file.path(), had, true);
             read.add(content);
@@ -172,19 +172,5 @@ final class ContentReader {
         }
         lane.stream(in, before, chunks);
         return in;
-    }
-
-    /** What a changed file had, by fingerprint, unless the storage lacks it. */
-    private Map<ByteBuffer, Reference> chunksOf(FileCache.@Nullable Known before) {
-        if (before == null) {
-            return Map.of();
-        }
-        Map<ByteBuffer, Reference> chunks = new HashMap<>();
-        for (KnownChunk chunk : before.content()) {
-            if (!lacking.contains(chunk.reference().id())) {
-                chunks.put(chunk.fingerprint(), chunk.reference());
-            }
-        }
-        return chunks;
     }
 }

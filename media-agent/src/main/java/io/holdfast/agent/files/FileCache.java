@@ -24,8 +24,10 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the last committed backup of a source read: for each file its size, times, inode and chunks,
@@ -49,11 +51,16 @@ import java.util.zip.CRC32C;
  * chunk   = 32 id  32 content key  16 fingerprint
  * </pre>
  *
+ * <p>The file without a name stands for the folder itself: its chunks are the folder's manifest nodes.
+ *
  * <p>Reading is thread-safe; a {@link Writer} too.
  */
 public final class FileCache implements Closeable {
     /** Longer paths are not kept: their files are read each time. */
     static final int MOST_PATH_BYTES = 16 << 10;
+
+    /** Under this name a folder has its own manifest nodes. */
+    static final Name NODES = new Name(new byte[0]);
 
     private static final long MAGIC = 0x48464341_43484534L; // HFCACHE4
     private static final long WITHOUT_BUNDLES = MAGIC - 1;
@@ -66,6 +73,10 @@ public final class FileCache implements Closeable {
     private static final int FINGERPRINT_BYTES = 16;
     private static final int CHUNK_BYTES = ChunkId.BYTES + Reference.KEY_BYTES + FINGERPRINT_BYTES;
     private static final int END_BYTES = ChunkId.BYTES + 16;
+
+    /** So much is read without asking first whether the file is long enough. */
+    private static final int SMALL_READ_BYTES = 1 << 16;
+
     private static final int MAX_KEY_BYTES = 1 << 16;
 
     private final FileChannel file;
@@ -132,6 +143,12 @@ public final class FileCache implements Closeable {
             content = List.copyOf(content);
         }
 
+        /** A folder's own entry. */
+        static Known ofNodes(List<KnownChunk> nodes) {
+            return new Known(
+                    NODES.bytes(), 0, 0, 0, 0, 0, 0, false, List.of(), nodes, Bundle.Place.NONE);
+        }
+
         /** True when a file with these attributes has not been written since. */
         public boolean same(long size, long mtimeNanos, long ctimeNanos, long inode, long device) {
             return this.size == size
@@ -140,6 +157,20 @@ public final class FileCache implements Closeable {
                     && this.inode == inode
                     && this.device == device;
         }
+    }
+
+    /** The chunks that a file had, by fingerprint, but for those that the storage lacks. */
+    static Map<ByteBuffer, Reference> byFingerprint(@Nullable Known before, Set<ChunkId> lacking) {
+        if (before == null) {
+            return Map.of();
+        }
+        Map<ByteBuffer, Reference> chunks = new HashMap<>();
+        for (KnownChunk chunk : before.content()) {
+            if (!lacking.contains(chunk.reference().id())) {
+                chunks.put(chunk.fingerprint(), chunk.reference());
+            }
+        }
+        return chunks;
     }
 
     /** Why a cache file is not used. The message names the file and the reason. */
@@ -346,7 +377,9 @@ public final class FileCache implements Closeable {
     }
 
     private static byte[] read(FileChannel file, long offset, int length) throws IOException {
-        if (offset < 0 || length < 0 || offset + length > file.size()) {
+        if (offset < 0
+                || length < 0
+                || length > SMALL_READ_BYTES && offset + length > file.size()) {
             throw new IOException("the file is too short");
         }
         byte[] bytes = new byte[length];

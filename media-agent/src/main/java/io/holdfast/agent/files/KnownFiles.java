@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,25 +22,31 @@ final class KnownFiles implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(KnownFiles.class);
 
     /** Nothing is known. */
-    static final KnownFiles NONE = new KnownFiles(List.of());
+    static final KnownFiles NONE = new KnownFiles(List.of(), null);
 
     private final List<FileCache> caches;
 
-    private KnownFiles(List<FileCache> caches) {
+    /** Of the last whole backup. A part piece may lack the nodes that its cache names. */
+    private final @Nullable FileCache whole;
+
+    private KnownFiles(List<FileCache> caches, @Nullable FileCache whole) {
+        this.whole = whole;
         this.caches = caches;
     }
 
     /**
      * Opens the caches that can be used.
      *
-     * @param files the newest first
+     * @param files the newest first; the last is that of a whole backup
      */
     static KnownFiles open(List<Path> files, FileCache.Key key, JobStorage storage)
             throws IOException {
         List<FileCache> found = new ArrayList<>();
+        FileCache whole = null;
         for (Path file : files) {
             try {
                 found.add(FileCache.open(file, key));
+                whole = file.equals(files.getLast()) ? found.getLast() : null;
             } catch (NoSuchFileException e) {
                 // There was no such backup yet.
             } catch (FileCache.Unusable e) {
@@ -59,7 +66,7 @@ final class KnownFiles implements AutoCloseable {
                 cache.close();
             }
         }
-        return new KnownFiles(used);
+        return new KnownFiles(used, whole);
     }
 
     /** The files of a folder that are known, by name. */
@@ -68,6 +75,9 @@ final class KnownFiles implements AutoCloseable {
         for (FileCache cache : caches.reversed()) {
             try {
                 Map<FileCache.Name, FileCache.Known> more = cache.folder(folder);
+                if (!cache.equals(whole) && !more.isEmpty()) {
+                    more.remove(FileCache.NODES);
+                }
                 if (known.isEmpty()) {
                     known = more;
                 } else if (!more.isEmpty()) {

@@ -1,13 +1,20 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.KnownChunk;
 import io.holdfast.agent.piece.PartPieces;
+import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestWriter;
+import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Timestamp;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +30,9 @@ final class SourceFolder implements PartPieces.Unfinished {
     final AtomicInteger pending = new AtomicInteger(1);
     final List<ManifestEntry> entries = new ArrayList<>();
     final List<FileCache.Known> known = new ArrayList<>();
+
+    /** Its manifest nodes in the last backup, where the storage has them all. */
+    FileCache.@Nullable Known nodesBefore;
 
     /** The memory that the entries take. */
     long bytes;
@@ -71,6 +81,24 @@ final class SourceFolder implements PartPieces.Unfinished {
 
     synchronized void remember(FileCache.Known file) {
         known.add(file);
+    }
+
+    /** Writes the node of its sorted entries, and remembers that for the next backup. */
+    Reference node(PieceWriter.Lane lane, List<ManifestEntry> sorted) throws IOException {
+        if (!slices.isEmpty()) {
+            slices.sort(
+                    Comparator.comparing(ManifestWriter.Slice::firstName, Arrays::compareUnsigned));
+            return lane.joined(slices);
+        }
+        if (parent == null) {
+            return lane.top(sorted);
+        }
+        List<KnownChunk> nodes = new ArrayList<>(1);
+        Reference node = lane.folder(sorted, FileCache.byFingerprint(nodesBefore, Set.of()), nodes);
+        if (!sorted.isEmpty()) {
+            remember(FileCache.Known.ofNodes(nodes));
+        }
+        return node;
     }
 
     byte[] path() {

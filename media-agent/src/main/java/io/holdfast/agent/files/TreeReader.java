@@ -330,6 +330,7 @@ final class TreeReader implements PieceWriter.Source {
                 throws IOException {
             Map<FileCache.Name, FileCache.Known> known =
                     found.isEmpty() ? Map.of() : cache.folder(folder.cachePath());
+            folder.nodesBefore = lacking.isEmpty() ? known.get(FileCache.NODES) : null;
             parts.begun(folder);
             next.begun(folder);
             int done = 0;
@@ -656,12 +657,7 @@ final class TreeReader implements PieceWriter.Source {
         private void write(SourceFolder folder) throws IOException {
             List<ManifestEntry> entries = new ArrayList<>(folder.entriesSoFar());
             entries.sort(Comparator.comparing(ManifestEntry::name, Arrays::compareUnsigned));
-            folder.slices.sort(
-                    Comparator.comparing(ManifestWriter.Slice::firstName, Arrays::compareUnsigned));
-            Reference node =
-                    !folder.slices.isEmpty()
-                            ? lane.joined(folder.slices)
-                            : folder.parent == null ? lane.top(entries) : lane.folder(entries);
+            Reference node = folder.node(lane, entries);
             parts.finished(folder, node, entries);
             next.finished(folder, folder.knownSoFar());
             SourceFolder above = folder.parent;

@@ -171,6 +171,21 @@ final class ChunkSink implements AutoCloseable {
         return new KnownChunk(sealed.reference(), fingerprint);
     }
 
+    /**
+     * Takes a manifest node that may be what it was.
+     *
+     * @param before nodes that the storage has, with all below them, by fingerprint
+     */
+    KnownChunk node(byte[] plain, List<ChunkId> children, Map<ByteBuffer, Reference> before) {
+        ByteBuffer all = ByteBuffer.allocate(4 + children.size() * ChunkId.BYTES + plain.length);
+        all.putInt(children.size());
+        children.forEach(child -> all.put(child.bytes()));
+        all.put(plain);
+        ByteBuffer fingerprint = ByteBuffer.wrap(sealer.fingerprint(all.array(), 0, all.limit()));
+        Reference same = before.get(fingerprint);
+        return new KnownChunk(same == null ? node(plain, children) : same, fingerprint);
+    }
+
     /** Takes a manifest node, as {@code ManifestWriter.NodeSink}. */
     Reference node(byte[] plain, List<ChunkId> children) {
         job.monitor.checkCancelled();

@@ -249,6 +249,25 @@ public final class PieceWriter {
             return manifest.directory(entries);
         }
 
+        /**
+         * As {@link #folder(List)}, for a folder that is backed up again and again.
+         *
+         * @param before its nodes in a piece that the storage has, by fingerprint: these are neither sealed nor offered again
+         * @param nodes gets its nodes of today
+         */
+        public Reference folder(
+                List<ManifestEntry> entries,
+                Map<ByteBuffer, Reference> before,
+                List<KnownChunk> nodes)
+                throws IOException {
+            return new ManifestWriter(
+                            (plain, children) -> {
+                                nodes.add(sink.node(plain, children, before));
+                                return nodes.getLast().reference();
+                            })
+                    .directory(entries);
+        }
+
         /** As {@link #folder} for the piece's top folder, which also gets what is {@link Beside} the source. */
         public Reference top(List<ManifestEntry> entries) throws IOException {
             hasTop = true;

@@ -296,6 +296,49 @@ class BackupJobTest {
     }
 
     @Test
+    void theNodeOfAFolderIsOfferedOnlyWhenSomethingInItHasChanged() throws Exception {
+        for (int i = 0; i < 20; i++) {
+            Files.writeString(
+                    Files.createDirectories(source.resolve("many/" + i)).resolve("f"), "" + i);
+        }
+        jobs.backup(source, false, BackupJob.Hook.NONE);
+        jobs.backup(source, true, BackupJob.Hook.NONE);
+
+        jobs.storage.offered = 0;
+        jobs.backup(source, true, BackupJob.Hook.NONE);
+        assertThat(jobs.storage.offered).as("the top folder, and the root").isEqualTo(2);
+
+        Files.setPosixFilePermissions(
+                source.resolve("many/7"), PosixFilePermissions.fromString("rwx------"));
+        Files.writeString(source.resolve("many/8/f"), "other");
+        BackupJob.Result next = jobs.backup(source, true, BackupJob.Hook.NONE);
+        jobs.restore(next.pieceHeader(), dir.resolve("target"), false);
+        assertThat(TreeDigest.of(dir.resolve("target"))).isEqualTo(TreeDigest.of(source));
+    }
+
+    @Test
+    void theNodeOfAnUnchangedFolderIsSentAgainWhenTheStorageHasLostIt() throws Exception {
+        BackupJob.Result first = jobs.backup(source, false, BackupJob.Hook.NONE);
+        ChunkId lost;
+        try (PieceReader piece =
+                PieceReader.open(
+                        jobs.storage, found -> found.open(jobs.keys), first.pieceHeader())) {
+            lost =
+                    StreamSupport.stream(piece.entries(piece.root()).spliterator(), false)
+                            .flatMap(entry -> entry.subtree().stream())
+                            .findFirst()
+                            .orElseThrow()
+                            .id();
+        }
+        jobs.storage.store.damage(lost, 40);
+
+        BackupJob.Result next = jobs.backup(source, true, BackupJob.Hook.NONE);
+
+        jobs.restore(next.pieceHeader(), dir.resolve("target"), false);
+        assertThat(TreeDigest.of(dir.resolve("target"))).isEqualTo(TreeDigest.of(source));
+    }
+
+    @Test
     void anInterruptedBackupGoesOnWhereItStopped() throws Exception {
         for (int i = 0; i < 40; i++) {
             Path folder = Files.createDirectories(source.resolve("many/" + i));

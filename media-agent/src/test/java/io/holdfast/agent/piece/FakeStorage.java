@@ -16,6 +16,7 @@ public final class FakeStorage implements JobStorage {
     private final UUID incarnation = UUID.randomUUID();
     public MemoryChunkStore store = new MemoryChunkStore(incarnation);
     public int questions;
+    public int offered;
     public int commits;
     public int puts;
     public Runnable beforePut = () -> {};
@@ -55,6 +56,7 @@ public final class FakeStorage implements JobStorage {
     @Override
     public synchronized BitSet missing(List<ChunkId> ids) throws IOException {
         questions++;
+        offered += ids.size();
         return view.missing(ids);
     }
 
