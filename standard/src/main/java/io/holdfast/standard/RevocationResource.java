@@ -1,8 +1,6 @@
 package io.holdfast.standard;
 
-import java.time.DateTimeException;
-import java.time.Instant;
-import java.util.List;
+import java.util.Optional;
 import java.util.Map;
 import java.util.UUID;
 
@@ -16,18 +14,21 @@ import java.util.UUID;
  * @param reason why, for people; maybe empty
  */
 public record RevocationResource(String name, String signed, String who, String reason) {
-    private static final int MAX_CHARS = 20_000;
 
     /** Checks every field. */
     public RevocationResource {
         ResourceInfo.require("revocation name", name);
         ResourceInfo.require("who revoked", who);
-        if (signed.isBlank() || signed.length() > MAX_CHARS || reason.length() > 1000) {
+        if (signed.isBlank()
+                || signed.length() > RevocationLine.MAX_CHARS
+                || reason.length() > 1000) {
             throw new FormatException(
                     "revocation",
                     name,
                     0,
-                    "a signed line of at most " + MAX_CHARS + " and a reason of 1000 characters");
+                    "a signed line of at most "
+                            + RevocationLine.MAX_CHARS
+                            + " and a reason of 1000 characters");
         }
     }
 
@@ -41,23 +42,9 @@ public record RevocationResource(String name, String signed, String who, String 
                 info.optional("reason").orElse(""));
     }
 
-    /** Whose certificates, as {@code agent/ID}: the fourth word of the signed line. */
-    public List<String> subjects() {
-        return List.of(word(3).split(",", -1));
-    }
-
-    /** Until when they had begun, in whole seconds: its third word. The line is checked before it is written, and not here. */
-    public Instant until() {
-        try {
-            return Instant.parse(word(2));
-        } catch (DateTimeException e) {
-            return Instant.EPOCH;
-        }
-    }
-
-    private String word(int number) {
-        String[] words = signed.split(" ", number + 2);
-        return words.length > number ? words[number] : "";
+    /** What it says. The signature is checked before it is written, and not here. */
+    public Optional<RevocationLine> line() {
+        return RevocationLine.parse(signed);
     }
 
     /** The resource of this view. */

@@ -14,7 +14,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 
 /** What the three commands that revoke have in common. */
 final class Revoking {
@@ -48,14 +47,8 @@ final class Revoking {
 
     /** Signs and revokes. */
     static Saved<ResourceView> revoke(ClusterClient cluster, List<String> subjects, String reason) {
-        InstantSource clock = InstantSource.system();
-        // A revocation is named by its second, so one that is repeated waits for the next.
-        long last =
-                known(cluster).until(subjects.getFirst()).map(Instant::getEpochSecond).orElse(0L);
-        while (clock.instant().getEpochSecond() == last) {
-            LockSupport.parkNanos(50_000_000);
-        }
-        String signed = Revocation.sign(cluster.identity(), subjects, clock).text();
+        String signed =
+                Revocation.sign(cluster.identity(), subjects, InstantSource.system()).text();
         return cluster.write(api ->
                 api.revoke(
                         new CertificateApi.Revoke(signed, cluster.context().operator(), reason)));

@@ -412,7 +412,20 @@ public final class Certificates implements AutoCloseable {
                                 request.who() == null ? "operator" : request.who(),
                                 request.reason() == null ? "" : request.reason())
                         .toResource(id);
-        submit.accept(new Command.PutResource(resource, Command.NEW), id);
+        // A revocation is named by its second: one that is repeated within it is there already.
+        Optional<Resource> same =
+                record.get()
+                        .resource(Resource.Type.REVOCATION, resource.name())
+                        .map(VersionedResource::resource)
+                        .filter(there ->
+                                RevocationResource.of(there)
+                                        .line()
+                                        .filter(line ->
+                                                line.subjects().containsAll(revocation.subjects()))
+                                        .isPresent());
+        if (same.isEmpty()) {
+            submit.accept(new Command.PutResource(resource, Command.NEW), id);
+        }
         submit.accept(
                 new Command.AuditNote(
                         request.who() == null ? "operator" : request.who(),
@@ -424,7 +437,7 @@ public final class Certificates implements AutoCloseable {
         } catch (IOException e) {
             LOG.warn("Revocations are not kept at {}: {}", config.data(), e.toString());
         }
-        return ResourceView.of(resource, 1);
+        return ResourceView.of(same.orElse(resource), 1);
     }
 
     // ---------------------------------------------------------------- shown

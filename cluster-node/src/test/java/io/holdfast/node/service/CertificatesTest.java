@@ -286,4 +286,17 @@ class CertificatesTest {
         assertThatThrownBy(() -> certificates.renew(new CertificateApi.Renewals(List.of(other))))
                 .hasMessageContaining("its key stays");
     }
+
+    @Test
+    void aRevocationMayBeRepeatedWithinItsSecond() {
+        InstantSource second = InstantSource.fixed(Instant.now());
+        for (int n = 1; n <= 2; n++) {
+            String signed = Revocation.sign(operator, List.of("agent/" + CLIENT), second).text();
+            var _ =
+                    certificates.revoke(
+                            new CertificateApi.Revoke(signed, "ada", "stolen"), new UUID(0x4e7, n));
+        }
+
+        assertThat(record.state().resources(Resource.Type.REVOCATION)).hasSize(1);
+    }
 }

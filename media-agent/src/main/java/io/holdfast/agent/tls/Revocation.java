@@ -1,5 +1,6 @@
 package io.holdfast.agent.tls;
 
+import io.holdfast.standard.RevocationLine;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Permission;
 import java.io.ByteArrayInputStream;
@@ -9,7 +10,6 @@ import java.security.Signature;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
@@ -19,7 +19,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * An operator's signed word that certificates are revoked. It proves itself: whoever passes it on, a node
@@ -37,8 +36,7 @@ import java.util.stream.Collectors;
  * @param text the line
  */
 public record Revocation(List<String> subjects, Instant until, String text) {
-    private static final String MAGIC = "holdfast-revocation-1";
-    private static final int MAX_CHARS = 20_000;
+
     private static final Pattern SUBJECT =
             Pattern.compile(
                     "(node|storage|agent|operator|portal|rehearsal|issuer)/[A-Za-z0-9._@-]{1,100}");
@@ -60,7 +58,7 @@ public record Revocation(List<String> subjects, Instant until, String text) {
         String said =
                 String.join(
                         " ",
-                        MAGIC,
+                        RevocationLine.MAGIC,
                         operator.identity().cluster().toString(),
                         until.toString(),
                         String.join(",", sorted));
@@ -86,17 +84,21 @@ public record Revocation(List<String> subjects, Instant until, String text) {
      */
     static Revocation verify(String text, PeerVerifier verifier, Instant now)
             throws CertificateException {
-        String[] words = text.split(" ", -1);
-        if (text.length() > MAX_CHARS || words.length < 6 || !words[0].equals(MAGIC)) {
-            throw refused(text, MAGIC + " CLUSTER UNTIL SUBJECTS SIGNATURE CERTIFICATES");
-        }
-        List<String> subjects = List.of(words[3].split(",", -1));
+        RevocationLine line =
+                RevocationLine.parse(text)
+                        .filter(parsed -> parsed.proof().size() > 1)
+                        .orElseThrow(() ->
+                                refused(
+                                        text,
+                                        RevocationLine.MAGIC
+                                                + " CLUSTER UNTIL SUBJECTS SIGNATURE CERTIFICATES"));
+        List<String> subjects = line.subjects();
         if (!subjects.stream().allMatch(s -> SUBJECT.matcher(s).matches())) {
-            throw refused(words[3], "subjects such as node/l1");
+            throw refused(String.join(",", subjects), "subjects such as node/l1");
         }
         try {
             List<X509Certificate> signer = new ArrayList<>();
-            for (String word : List.of(words).subList(5, words.length)) {
+            for (String word : line.proof().subList(1, line.proof().size())) {
                 signer.add(
                         (X509Certificate)
                                 CertificateFactory.getInstance("X.509")
@@ -108,13 +110,10 @@ public record Revocation(List<String> subjects, Instant until, String text) {
             PeerIdentity who = verified.identity();
             Signature signature = Signature.getInstance("SHA256withECDSA");
             signature.initVerify(signer.get(0));
-            signature.update(
-                    List.of(words).subList(0, 4).stream()
-                            .collect(Collectors.joining(" "))
-                            .getBytes(StandardCharsets.US_ASCII));
+            signature.update(line.said().getBytes(StandardCharsets.US_ASCII));
             if (!who.role().equals(PeerIdentity.OPERATOR)
-                    || !words[1].equals(who.cluster().toString())
-                    || !signature.verify(Base64.getDecoder().decode(words[4]))) {
+                    || !line.cluster().equals(who.cluster().toString())
+                    || !signature.verify(Base64.getDecoder().decode(line.proof().getFirst()))) {
                 throw new CertificateException(
                         "Refused the revocation of "
                                 + subjects
@@ -131,10 +130,10 @@ public record Revocation(List<String> subjects, Instant until, String text) {
                                 + verified.rights().title()
                                 + ") may not revoke them");
             }
-            return new Revocation(subjects, Instant.parse(words[2]), text);
+            return new Revocation(subjects, line.until(), text);
         } catch (CertificateException e) {
             throw e;
-        } catch (GeneralSecurityException | DateTimeException | IllegalArgumentException e) {
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw refused(text, "a signed revocation (" + e.getMessage() + ")");
         }
     }

@@ -223,11 +223,15 @@ public final class ClusterState {
     public BiPredicate<UUID, Long> revokedSince() {
         Map<String, Long> until = new HashMap<>();
         for (VersionedResource resource : resources(Resource.Type.REVOCATION)) {
-            RevocationResource revocation = RevocationResource.of(resource.resource());
-            revocation
-                    .subjects()
-                    .forEach(subject ->
-                            until.merge(subject, revocation.until().getEpochSecond(), Math::max));
+            RevocationResource.of(resource.resource())
+                    .line()
+                    .ifPresent(line ->
+                            line.subjects()
+                                    .forEach(subject ->
+                                            until.merge(
+                                                    subject,
+                                                    line.until().getEpochSecond(),
+                                                    Math::max)));
         }
         return (client, micros) -> micros / 1_000_000 <= until.getOrDefault("agent/" + client, -1L);
     }
