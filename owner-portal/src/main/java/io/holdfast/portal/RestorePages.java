@@ -427,7 +427,7 @@ public class RestorePages {
                                 new OwnerApi.Judgement(
                                         stay.api().restoreTest(id),
                                         answer.equals("yes"),
-                                        stay.text("comment")));
+                                        OwnerApi.Writing.plain(stay.field("comment"))));
         return stay.saved("/jobs/" + id, "Your verdict is kept", saved);
     }
 }

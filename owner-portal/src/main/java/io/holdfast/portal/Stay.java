@@ -111,13 +111,6 @@ public final class Stay extends Exchange {
         return self.orElseThrow();
     }
 
-    /** What a person has written into a field, without signs that steer a terminal or turn the reading direction. */
-    String text(String name) {
-        return field(name)
-                .replaceAll("[\\p{Cc}\\u2028-\\u202e\\u2066-\\u2069&&[^\\n\\t]]", "")
-                .strip();
-    }
-
     /** The host at which owners sign in; empty without single sign-on. */
     public String provider() {
         return cluster.provider();

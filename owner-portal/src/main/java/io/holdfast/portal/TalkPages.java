@@ -70,7 +70,7 @@ public class TalkPages {
         return stay.saved(
                 "/systems/" + id + "/messages",
                 "Your message is kept",
-                stay.api().writeMessage(new OwnerApi.Writing(id.toString(), stay.text("text"))));
+                stay.api().writeMessage(new OwnerApi.Writing(id.toString(), stay.field("text"))));
     }
 
     @Get("/settings")

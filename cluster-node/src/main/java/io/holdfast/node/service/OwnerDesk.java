@@ -49,7 +49,7 @@ final class OwnerDesk {
     }
 
     synchronized Message write(OwnerApi.Writing writing) {
-        String text = writing.text().replace("\r", "").strip();
+        String text = OwnerApi.Writing.plain(writing.text());
         if (text.isEmpty() || text.length() > OwnerApi.Writing.MOST_CHARS) {
             throw wrong(
                     "A message has 1 to " + OwnerApi.Writing.MOST_CHARS + " characters",

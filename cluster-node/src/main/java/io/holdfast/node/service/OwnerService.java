@@ -234,11 +234,12 @@ public final class OwnerService implements OwnerApi {
                 || !new String(signed.body(), StandardCharsets.UTF_8)
                         .equals(ApiJson.print(judgement))
                 || judgement.comment().length() > Judgement.MOST_CHARS
+                || !judgement.comment().strip().equals(Writing.plain(judgement.comment()))
                 || !test.equals(restoreTest(test.job()))) {
             throw refused(
                     "that is not what the record says of test "
                             + test.job()
-                            + ", or the comment is too long",
+                            + ", or the comment is too long or has control characters",
                     "Load the test again; a comment has "
                             + Judgement.MOST_CHARS
                             + " characters at most");

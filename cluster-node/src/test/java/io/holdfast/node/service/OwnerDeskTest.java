@@ -219,6 +219,14 @@ class OwnerDeskTest {
     }
 
     @Test
+    void aMessageSteersNoTerminalWhoeverSendsIt() {
+        write("ada", "a\u001b[2J\r\nb\u202e");
+
+        assertThat(OwnerNotes.messages(cluster.state(), CRIT).getLast().text())
+                .isEqualTo("a[2J\nb");
+    }
+
+    @Test
     void aQuestionWaitsForItsAnswerAndAThreadIsBounded() {
         write("ada", "Why?");
         write("ada", "Why?");

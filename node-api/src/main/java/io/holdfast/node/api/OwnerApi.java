@@ -151,6 +151,12 @@ public interface OwnerApi {
     record Writing(String client, String text) {
         /** Of a message. */
         public static final int MOST_CHARS = 1_000;
+
+        /** What a person has written, without signs that steer a terminal or turn the reading direction. */
+        public static String plain(String text) {
+            return text.replaceAll("[\\p{Cc}\\u2028-\\u202e\\u2066-\\u2069&&[^\\n\\t]]", "")
+                    .strip();
+        }
     }
 
     /** Of which jobs somebody is told. */
