@@ -14,10 +14,11 @@ import java.util.UUID;
  * Which of the backups that wait may begin now. Pure.
  *
  * <ol>
- *   <li>A backup begins only while each of its lanes has fewer than its limit.
+ *   <li>A backup begins only while each of its lanes has fewer than its limit. One backup in each lane does not count once its client
+ *       is <i>overdue</i>: a stolen agent would never end it, or begin again and again.
  *   <li>Critical clients go first. One that a full lane holds up keeps a place in all its lanes, or others would take those in turn.
  *   <li>Then the owner with the fewest backups under way; of equal ones, the one who was served longest ago.
- *   <li>Then the client whose last good backup is the oldest: who had no turn last night has one tonight.
+ *   <li>Then the client whose last turn is the oldest: who had no turn last night has one tonight.
  * </ol>
  *
  * <p>Each start costs one pass over those that wait.
@@ -26,15 +27,30 @@ final class StartOrder {
     /**
      * A backup, under way or waiting.
      *
-     * @param backedMicros when the client's last good backup began; 0 for never
+     * @param turnMicros when the client's last backup began, good or not; 0 for never
      * @param lanes what it takes a place in, such as its network, each with the most backups that its schedule allows there
+     * @param overdue of one under way: whether its client has had its share of the time
      */
     record Backup(
             UUID client,
             boolean critical,
             String owner,
-            long backedMicros,
-            Map<String, Integer> lanes) {}
+            long turnMicros,
+            Map<String, Integer> lanes,
+            boolean overdue) {
+        Backup(
+                UUID client,
+                boolean critical,
+                String owner,
+                long turnMicros,
+                Map<String, Integer> lanes) {
+            this(client, critical, owner, turnMicros, lanes, false);
+        }
+
+        Backup asOverdue() {
+            return new Backup(client, critical, owner, turnMicros, lanes, true);
+        }
+    }
 
     private final Map<String, Integer> inLane = new HashMap<>();
     private final Map<String, Integer> ofOwner = new HashMap<>();
@@ -56,6 +72,11 @@ final class StartOrder {
             List<Backup> waiting, List<Backup> running, Map<String, Long> served, int places) {
         StartOrder order = new StartOrder(served);
         running.forEach(order::count);
+        running.stream()
+                .filter(Backup::overdue)
+                .flatMap(backup -> backup.lanes().keySet().stream())
+                .distinct()
+                .forEach(lane -> order.inLane.merge(lane, -1, Integer::sum));
         List<Backup> left = new ArrayList<>(waiting);
         List<Backup> begin = new ArrayList<>();
         while (begin.size() < places) {
@@ -80,7 +101,7 @@ final class StartOrder {
         Comparator<Backup> fair =
                 Comparator.comparingInt((Backup b) -> ofOwner.getOrDefault(b.owner(), 0))
                         .thenComparingLong(b -> served.getOrDefault(b.owner(), 0L))
-                        .thenComparingLong(Backup::backedMicros)
+                        .thenComparingLong(Backup::turnMicros)
                         .thenComparing(Backup::client);
         List<Backup> critical = waiting.stream().filter(Backup::critical).toList();
         return critical.stream()

@@ -1,5 +1,7 @@
 package io.holdfast.node.jobs;
 
+import io.holdfast.replication.state.JobState;
+import java.util.concurrent.TimeUnit;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
 import io.holdfast.replication.state.JobRecord;
@@ -35,6 +37,9 @@ final class StartQueue {
 
     /** For so long an agent that has not answered yet is taken to be there. */
     private static final Duration CALLED = Duration.ofSeconds(3);
+
+    /** A client's backups hold up others for so long within a day, or for a quarter of a window that is shorter than four times that. */
+    private static final Duration SHARE = Duration.ofHours(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(StartQueue.class);
 
@@ -131,7 +136,10 @@ final class StartQueue {
                         .map(JobRecord::client)
                         .distinct() // a stolen one keeps open as many as it can
                         .flatMap(id -> lookup.client(id).stream())
-                        .map(lanes::of)
+                        .map(client ->
+                                isOverdue(lookup, client, now)
+                                        ? lanes.of(client).asOverdue()
+                                        : lanes.of(client))
                         .toList();
         List<Turn> begin = new ArrayList<>();
         for (StartOrder.Backup backup : StartOrder.next(waiting, running, served, places)) {
@@ -143,6 +151,26 @@ final class StartQueue {
             begin.add(turn);
         }
         return begin;
+    }
+
+    /** Whether the backups of a client have been open for its {@link #SHARE} of the last day. */
+    private static boolean isOverdue(RecordView lookup, Client client, Instant now) {
+        long until = now.toEpochMilli() * 1000;
+        long since = until - TimeUnit.DAYS.toMicros(1);
+        long open = 0;
+        for (JobRecord job : lookup.state().jobsOf(client.id())) {
+            if (job.kind().equals("backup")) {
+                long end = job.state() == JobState.OPEN ? until : job.endedMicros();
+                open += Math.max(0, end - Math.max(since, job.openedMicros()));
+            }
+        }
+        Duration share =
+                Scheduler.schedule(lookup, client)
+                        .flatMap(ScheduleResource::window)
+                        .map(window -> window.length().dividedBy(4))
+                        .filter(quarter -> quarter.compareTo(SHARE) < 0)
+                        .orElse(SHARE);
+        return open >= share.toMillis() * 1000;
     }
 
     /** Lets go of those whose window has closed, and of clients that are backed up no more. */
@@ -175,6 +203,16 @@ final class StartQueue {
             this.lookup = lookup;
         }
 
+        /** Not the last good one: who lets each backup fail would always be the first. */
+        private long lastTurn(Client client) {
+            return lookup.state().jobsOf(client.id()).stream()
+                    .filter(job -> job.kind().equals("backup"))
+                    .findFirst()
+                    .map(JobRecord::openedMicros)
+                    .or(() -> lookup.state().backedMicros(client.id()))
+                    .orElse(0L);
+        }
+
         StartOrder.Backup of(Client client) {
             ClientResource view = client.view();
             Shared shared =
@@ -194,7 +232,7 @@ final class StartQueue {
                     client.id(),
                     view.critical(),
                     view.owner(),
-                    lookup.state().backedMicros(client.id()).orElse(0L),
+                    lastTurn(client),
                     Map.of(
                             "group " + view.group(),
                             shared.most().perGroup(),

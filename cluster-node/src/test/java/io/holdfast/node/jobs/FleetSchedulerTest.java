@@ -136,7 +136,8 @@ class FleetSchedulerTest {
         plan(Map.of("window", "22:00-22:30", "perNetwork", "3"));
 
         run(Duration.ofMinutes(31), false);
-        assertThat(begun).hasSizeBetween(5, 6);
+
+        assertThat(begun).as("three of each network, and one beside the overdue ones").hasSize(8);
         int started = begun.size();
         run(Duration.ofMinutes(5), true);
         scheduler = leader();
@@ -232,5 +233,76 @@ class FleetSchedulerTest {
         run(Duration.ofMinutes(1), true);
 
         assertThat(begun).hasSize(40);
+    }
+
+    /** Ends all open jobs but those of one client. */
+    private void runBeside(UUID thief, Duration time) {
+        for (Instant end = now.plus(time); now.isBefore(end); ) {
+            run(Duration.ofSeconds(10), false);
+            cluster.state().openJobs().stream()
+                    .filter(job -> !job.client().equals(thief))
+                    .forEach(job -> cluster.markProtected(cluster.complete(job)));
+        }
+    }
+
+    @Test
+    void whoNeverEndsHisBackupCostsTheOthersNoNight() {
+        plan(Map.of("window", "22:00-23:00", "perStorage", "1"));
+        run(Duration.ofSeconds(10), false);
+        UUID thief = begun.getFirst().client();
+
+        runBeside(thief, Duration.ofMinutes(14));
+        assertThat(begun).as("the limit holds while he has his share").hasSize(1);
+
+        runBeside(thief, Duration.ofMinutes(46));
+        assertThat(begun).hasSize(40);
+    }
+
+    @Test
+    void norDoesWhoEndsItJustInTimeAndBeginsAgain() {
+        plan(Map.of("cron", "0,50 22 * * *", "perStorage", "1"));
+        run(Duration.ofSeconds(10), false);
+        UUID thief = begun.getFirst().client();
+        runBeside(thief, Duration.ofMinutes(49));
+        cluster.pass(Duration.ofMinutes(49)).end(begun.removeFirst(), JobState.FAILED, "");
+        now = now.plusSeconds(30);
+
+        runBeside(thief, Duration.ofMinutes(25));
+
+        assertThat(begun).extracting(JobRecord::client).contains(thief);
+        assertThat(begun.stream().map(JobRecord::client).distinct()).hasSize(40);
+    }
+
+    @Test
+    void whoLetsHisBackupFailIsNotTheFirstForThat() {
+        plan(Map.of("cron", "0,30 22 * * *", "perStorage", "1"));
+        while (begun.size() < 40) {
+            run(Duration.ofSeconds(10), false);
+            JobRecord job = begun.getLast();
+            var _ =
+                    begun.size() < 40
+                            ? cluster.complete(job)
+                            : cluster.end(job, JobState.FAILED, "");
+        }
+        UUID thief = begun.getLast().client();
+
+        run(Duration.ofMinutes(35), true);
+
+        assertThat(begun).hasSize(80);
+        assertThat(begun.getLast().client()).isEqualTo(thief);
+    }
+
+    @Test
+    void aClientCountsOnceInALaneHoweverManyBackupsItKeepsOpen() {
+        plan(Map.of("perStorage", "3"));
+        UUID thief = cluster.lookup().client("c0").id();
+        cluster.pass(Duration.ofMillis(now.toEpochMilli() - cluster.now() / 1000));
+        for (int n = 1; n <= 3; n++) {
+            cluster.backup(thief, n);
+        }
+
+        run(Duration.ofMinutes(1), false);
+
+        assertThat(begun).hasSize(2);
     }
 }
