@@ -70,6 +70,7 @@
       <dt>Next</dt><dd>@if(plan.nextBackup() == null)none: ${plan.idle()}@else @template.kit.time(visit, plan.nextBackup())@endif</dd>
       @if(plan.rpo() != null)<dt>May lose</dt><dd>${plan.rpo().target()}; would lose ${Words.span(plan.rpo().seconds())} now</dd>@endif
       @if(plan.rto() != null)<dt>Restore within</dt><dd>${plan.rto().target()}</dd>@endif
+      @if(plan.quota() != null)<dt>Quota</dt><dd>${plan.quota().words()} used, since @template.kit.time(visit, plan.quota().since())</dd>@endif
       <dt>Catalog</dt><dd>${setUp.catalog().orElse("the default one")}</dd>
       <dt>Owner</dt><dd>${setUp.owner()}</dd>
     </dl>

@@ -19,6 +19,7 @@ import java.util.regex.Pattern;
  * @param runAfter the same for afterwards, however the backup has ended
  * @param runLimit how long each of them may take
  * @param bandwidth bytes that the agent may send in a second
+ * @param quota bytes that it may send within 30 days, in the place of its policy's
  */
 public record BackupRules(
         List<String> exclude,
@@ -29,7 +30,8 @@ public record BackupRules(
         Optional<String> runBefore,
         Optional<String> runAfter,
         Duration runLimit,
-        Optional<Long> bandwidth) {
+        Optional<Long> bandwidth,
+        Optional<Long> quota) {
     /** How long a program may take when nothing is said. */
     public static final Duration RUN_LIMIT = Duration.ofHours(1);
 
@@ -58,7 +60,8 @@ public record BackupRules(
                     RUN_BEFORE,
                     RUN_AFTER,
                     RUN_LIMIT_KEY,
-                    BANDWIDTH);
+                    BANDWIDTH,
+                    PolicyResource.QUOTA);
 
     /** Everything, at once. */
     public static final BackupRules NONE =
@@ -71,6 +74,7 @@ public record BackupRules(
                     Optional.empty(),
                     Optional.empty(),
                     RUN_LIMIT,
+                    Optional.empty(),
                     Optional.empty());
 
     /** Checks every field, and copies the list. */
@@ -123,7 +127,8 @@ public record BackupRules(
                 info.optional(RUN_LIMIT_KEY)
                         .map(text -> info.parse(RUN_LIMIT_KEY, text, TimeSpan::parse))
                         .orElse(RUN_LIMIT),
-                info.optional(BANDWIDTH).map(text -> info.parse(BANDWIDTH, text, ByteSize::parse)));
+                info.optional(BANDWIDTH).map(text -> info.parse(BANDWIDTH, text, ByteSize::parse)),
+                PolicyResource.quota(info));
     }
 
     private static boolean truth(ResourceInfo info, String key) {
@@ -150,5 +155,6 @@ public record BackupRules(
             info.put(RUN_LIMIT_KEY, TimeSpan.of(runLimit));
         }
         bandwidth.ifPresent(bytes -> info.put(BANDWIDTH, ByteSize.of(bytes)));
+        quota.ifPresent(bytes -> info.put(PolicyResource.QUOTA, ByteSize.of(bytes)));
     }
 }

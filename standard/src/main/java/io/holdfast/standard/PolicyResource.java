@@ -20,6 +20,7 @@ import java.util.UUID;
  * <tr><td>{@code rpo}</td><td>a time such as {@code 3h}</td><td>absent: none</td></tr>
  * <tr><td>{@code rto}</td><td>the same</td><td>absent: none</td></tr>
  * <tr><td>{@code maxShrink}</td><td>percent, 1 to 100</td><td>absent: 50</td></tr>
+ * <tr><td>{@code quota}</td><td>a size such as {@code 500GB}</td><td>absent: none</td></tr>
  * <tr><td>{@code greenAt}</td><td>{@code local}, {@code dr-log} or {@code dr-data}</td><td>required</td></tr>
  * </table>
  *
@@ -37,6 +38,7 @@ import java.util.UUID;
  * @param rpo no more may be lost than what changed in so long: clients are backed up as often as that needs
  * @param rto a client must be restored within that time; restores measure whether it is
  * @param maxShrink a backup warns, and displaces no good one, when a source has lost more than so many percent of its files
+ * @param quota bytes that each of its clients may send within 30 days
  */
 public record PolicyResource(
         String name,
@@ -47,7 +49,8 @@ public record PolicyResource(
         Duration lock,
         Optional<Duration> rpo,
         Optional<Duration> rto,
-        int maxShrink) {
+        int maxShrink,
+        Optional<Long> quota) {
     /** The {@link #maxShrink} of a policy that names none. */
     public static final int USUAL_SHRINK = 50;
 
@@ -64,6 +67,9 @@ public record PolicyResource(
 
     /** Key of the lock, in a policy and in the free fields of the pieces that were made under it. */
     public static final String LOCK = "lock";
+
+    /** Key of the quota, in a policy and in a client. */
+    public static final String QUOTA = "quota";
 
     /** Key of the RPO. */
     public static final String RPO = "rpo";
@@ -157,7 +163,8 @@ public record PolicyResource(
                 lock,
                 Optional.empty(),
                 Optional.empty(),
-                USUAL_SHRINK);
+                USUAL_SHRINK,
+                Optional.empty());
     }
 
     /** Without a lock, too. */
@@ -223,7 +230,22 @@ public record PolicyResource(
                 info.optional(RTO).map(text -> info.parse(RTO, text, TimeSpan::parse)),
                 info.optional(MAX_SHRINK)
                         .map(text -> info.parse(MAX_SHRINK, text, PolicyResource::percent))
-                        .orElse(USUAL_SHRINK));
+                        .orElse(USUAL_SHRINK),
+                quota(info));
+    }
+
+    static Optional<Long> quota(ResourceInfo info) {
+        return info.optional(QUOTA).map(text -> info.parse(QUOTA, text, PolicyResource::quota));
+    }
+
+    /** A number without its unit would stop all backups. */
+    private static long quota(String text) {
+        long bytes = ByteSize.parse(text);
+        if (bytes < 1_000_000) {
+            throw new FormatException(
+                    QUOTA, text, 0, "at least 1MB; a size with its unit, such as 500GB");
+        }
+        return bytes;
     }
 
     private static int percent(String text) {
@@ -244,6 +266,7 @@ public record PolicyResource(
         }
         rpo.ifPresent(time -> info.put(RPO, TimeSpan.of(time)));
         rto.ifPresent(time -> info.put(RTO, TimeSpan.of(time)));
+        quota.ifPresent(bytes -> info.put(QUOTA, ByteSize.of(bytes)));
         if (maxShrink != USUAL_SHRINK) {
             info.put(MAX_SHRINK, Integer.toString(maxShrink));
         }

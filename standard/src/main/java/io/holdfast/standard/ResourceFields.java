@@ -48,7 +48,8 @@ public final class ResourceFields {
                                     "lock",
                                     "rpo",
                                     "rto",
-                                    "maxShrink")),
+                                    "maxShrink",
+                                    PolicyResource.QUOTA)),
                     Map.entry(Resource.Type.CATALOG, List.of("address", "combined")),
                     Map.entry(
                             Resource.Type.REPLICATION,

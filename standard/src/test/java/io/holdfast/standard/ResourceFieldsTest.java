@@ -38,7 +38,8 @@ class ResourceFieldsTest {
                                             Optional.of("freeze"),
                                             Optional.of("thaw"),
                                             java.time.Duration.ofMinutes(5),
-                                            Optional.of(1000L)))
+                                            Optional.of(1000L),
+                                            Optional.of(1_000_000L)))
                             .toResource(ID),
                     new GroupResource("daily", "nightly", "month", "disk").toResource(ID),
                     new DeviceResource("disk", "10.10.11.45", Endpoint.parse("10.10.11.44:1"), "/m")

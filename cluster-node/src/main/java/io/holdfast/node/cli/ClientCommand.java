@@ -537,7 +537,8 @@ final class ClientCommand {
             @Nullable Moment nextBackup,
             @Nullable String idle,
             ClientView.@Nullable Rpo rpo,
-            ClientView.@Nullable Rto rto) {
+            ClientView.@Nullable Rto rto,
+            ClientView.@Nullable Quota quota) {
         static Listed of(ResourceView client, Optional<ClientView> backups) {
             return new Listed(
                     client,
@@ -545,7 +546,8 @@ final class ClientCommand {
                     backups.map(ClientView::nextBackup).orElse(null),
                     backups.map(ClientView::idle).orElse(null),
                     backups.map(ClientView::rpo).orElse(null),
-                    backups.map(ClientView::rto).orElse(null));
+                    backups.map(ClientView::rto).orElse(null),
+                    backups.map(ClientView::quota).orElse(null));
         }
     }
 

@@ -416,6 +416,11 @@ final class RecordCommands {
                 if (b.rto() != null) {
                     table.row("RTO", ClientCommand.rto(b.rto()));
                 }
+                if (b.quota() != null) {
+                    table.row(
+                            "quota used",
+                            b.quota().words() + ", since " + Text.time(b.quota().since()));
+                }
             });
             if (!namedBy.isEmpty()) {
                 table.row(

@@ -396,24 +396,45 @@ final class JobEnds {
         UUID operation =
                 UUID.nameUUIDFromBytes(
                         ("job-ended/" + ended.job()).getBytes(StandardCharsets.UTF_8));
-        log.submitWhileLeading(kept(ended), operation);
-        log.state()
-                .job(ended.job())
-                .filter(job -> job.state() != JobState.OPEN)
-                .ifPresent(
-                        job -> Thread.ofVirtual().name("end-ticket").start(() -> endTicket(job)));
+        Optional<Long> sent =
+                log.state()
+                        .job(ended.job())
+                        .filter(job -> job.state() == JobState.OPEN)
+                        .flatMap(this::endTicket);
+        log.submitWhileLeading(
+                kept(sent.map(bytes -> counted(ended, bytes)).orElse(ended)), operation);
     }
 
-    /** A stolen agent would keep it, and use it for a day. A storage that does not hear this ends what is open later. */
-    private void endTicket(JobRecord job) {
+    /**
+     * A stolen agent would keep it, and use it for a day. A storage that does not hear this ends what is open later.
+     *
+     * @return what the job has sent, as its storage has counted it; empty when that does not say
+     */
+    private Optional<Long> endTicket(JobRecord job) {
+        if (SettingsJobs.isOf(job)) {
+            return Optional.empty(); // a device has none
+        }
         Job.Pair pair = job.job().pairs().getFirst();
         try {
             Identifier stored = job.kind().equals("backup") ? pair.output() : pair.input();
-            peers.collector(RecordView.in(log.state()).physical(stored).endpoint())
-                    .endJobs(List.of(job.id()));
+            return peers.collector(RecordView.in(log.state()).physical(stored).endpoint())
+                    .endJob(job.id());
         } catch (RemoteException | ApiException e) {
             LOG.debug("The ticket of job {} is not ended: {}", job.id(), e.getMessage());
+            return Optional.empty();
         }
+    }
+
+    /** With the storage's number in the place of the agent's: quotas, the history and what DR lacks are sums of it. */
+    private static Command.JobEnded counted(Command.JobEnded ended, long sent) {
+        return new Command.JobEnded(
+                ended.job(),
+                ended.state(),
+                ended.row(),
+                ended.pieceHeader(),
+                ended.totals().withStored(sent),
+                ended.message(),
+                ended.stored());
     }
 
     private Map<String, String> kept(JobRecord job, Map<String, String> fields) {

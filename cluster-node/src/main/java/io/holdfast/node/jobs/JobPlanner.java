@@ -599,7 +599,12 @@ public final class JobPlanner {
                         lookup.key(client).domain(),
                         Purpose.BACKUP,
                         before.stream().map(j -> j.pieceHeader().orElseThrow()).toList())
-                .setMaxBytes(MAX_JOB_BYTES + 4 * newest) // a sum of bounded numbers: see AgentWords
+                .setMaxBytes(
+                        Quota.of(lookup, client, job.openedMicros())
+                                .map(quota -> quota.left(client.view().name()))
+                                .orElse(
+                                        MAX_JOB_BYTES
+                                                + 4 * newest)) // bounded numbers: see AgentWords
                 .setPiece(Wire.bytes(row.piece()))
                 .setFields(fields(row));
     }

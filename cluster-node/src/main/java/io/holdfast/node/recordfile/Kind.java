@@ -80,7 +80,11 @@ public enum Kind {
                     "maxShrink",
                     "PERCENT",
                     "A backup warns, and displaces no good one, when a source of ten files or more has"
-                            + " lost more of them than that, or a dump more of its bytes. Default: 50.")),
+                            + " lost more of them than that, or a dump more of its bytes. Default: 50."),
+            Field.optional(
+                    "quota",
+                    "SIZE",
+                    "Each of its clients may send no more within 30 days, as in 500GB. What a client has sent before, and still has, is not sent again.")),
     /** Where backups go. */
     DEVICE(
             Resource.Type.DEVICE,
@@ -179,6 +183,10 @@ public enum Kind {
                     "TIME",
                     "How long each of the two may take, and a dump may write nothing, as in 10m. Default: 1h."),
             Field.optional("bandwidth", "SIZE", "It sends no more within a second, as in 10MB."),
+            Field.optional(
+                    "quota",
+                    "SIZE",
+                    "It may send no more within 30 days, as in 500GB. Default: what its policy says."),
             Field.optional(
                     "tag",
                     "TEXT",

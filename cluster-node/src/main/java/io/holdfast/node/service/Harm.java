@@ -1,5 +1,6 @@
 package io.holdfast.node.service;
 
+import io.holdfast.node.jobs.Quota;
 import io.holdfast.agent.push.Attested;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ForecastView;
@@ -179,6 +180,10 @@ public final class Harm {
         if (isRaised(old.rpo(), next.rpo())
                 || isRarer(schedule(before, was), schedule(after, now))) {
             found.add("Backed up less often");
+        }
+        if (Quota.limit(after, now).orElse(Long.MAX_VALUE)
+                < Quota.limit(before, was).orElse(Long.MAX_VALUE)) {
+            found.add("A lower quota may refuse backups");
         }
         if (next.maxShrink() > old.maxShrink()) {
             found.add("A backup that has lost more files would count as good");

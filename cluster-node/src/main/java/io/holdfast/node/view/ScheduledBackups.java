@@ -1,5 +1,7 @@
 package io.holdfast.node.view;
 
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.jobs.Quota;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.StatusView.Need;
@@ -312,7 +314,18 @@ public final class ScheduledBackups {
                 next.orElse(null),
                 next.isPresent() ? null : idle,
                 point.map(p -> rpo(p, now)).orElse(null),
-                time.map(ScheduledBackups::rto).orElse(null));
+                time.map(ScheduledBackups::rto).orElse(null),
+                quota(lookup, client, now).orElse(null));
+    }
+
+    private static Optional<ClientView.Quota> quota(RecordView lookup, Client client, Instant now) {
+        try {
+            return Quota.of(lookup, client, micros(now))
+                    .map(q ->
+                            new ClientView.Quota(q.limit(), q.sent(), Moment.of(q.sinceMicros())));
+        } catch (ApiException e) {
+            return Optional.empty(); // its group or policy is gone, which is told elsewhere
+        }
     }
 
     /** When a client was added, as its id says; 0 when that says nothing. */

@@ -183,6 +183,7 @@ class FourEyesTest {
             value = {
                 "policy|month|retention|last 1",
                 "policy|month|maxShrink|100",
+                "policy|month|quota|1MB",
                 "policy|month|lock|P30D",
                 "schedule|nightly|cron|* * 1 1 *",
                 "client|www|retired|true",

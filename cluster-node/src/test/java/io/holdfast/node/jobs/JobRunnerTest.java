@@ -1,5 +1,13 @@
 package io.holdfast.node.jobs;
 
+import io.holdfast.replication.state.JobTotals;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Map;
+import io.holdfast.agent.proto.v1.Progress;
+import io.holdfast.agent.proto.v1.EndJobsReply;
+import io.holdfast.agent.proto.v1.EndJobsRequest;
+import io.holdfast.agent.proto.v1.CollectorGrpc;
 import static io.holdfast.node.site.FakeSite.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -122,19 +130,20 @@ class JobRunnerTest {
                                 CatalogDatabaseConfig.embedded(
                                         Files.createDirectory(temp.resolve("catalog")))));
         TlsMaterial storage = PKI.of(PeerIdentity.STORAGE, "l1");
+        StorageService service =
+                own(
+                        new StorageService(
+                                store,
+                                guard,
+                                storage,
+                                () -> Set.of("127.10.11.45"),
+                                StorageLimits.DEFAULT,
+                                alarms));
         storagePort =
                 own(GrpcServerHost.builder(storage)
                                 .listen(new InetSocketAddress(NODE, 0))
-                                .service(
-                                        own(
-                                                new StorageService(
-                                                        store,
-                                                        guard,
-                                                        storage,
-                                                        () -> Set.of("127.10.11.45"),
-                                                        StorageLimits.DEFAULT,
-                                                        alarms)),
-                                        StorageService.ROLES)
+                                .service(service, StorageService.ROLES)
+                                .service(new Ending(service))
                                 .start())
                         .port();
         catalogPort =
@@ -303,6 +312,24 @@ class JobRunnerTest {
         }
     }
 
+    /** All that a leader of jobs needs of a collector. */
+    private static final class Ending extends CollectorGrpc.CollectorImplBase {
+        private final StorageService storage;
+
+        Ending(StorageService storage) {
+            this.storage = storage;
+        }
+
+        @Override
+        public void endJobs(EndJobsRequest request, StreamObserver<EndJobsReply> reply) {
+            reply.onNext(
+                    EndJobsReply.newBuilder()
+                            .addAllSent(storage.end(Wire.uuids(request.getJobs(), 1)))
+                            .build());
+            reply.onCompleted();
+        }
+    }
+
     private static Outcome.Builder completed(ChunkId header) {
         return Outcome.newBuilder()
                 .setState(Outcome.State.COMPLETED)
@@ -383,6 +410,55 @@ class JobRunnerTest {
         assertThat(job.stored().orElseThrow().incarnation()).isEqualTo(store.incarnation());
         assertThat(catalog.status().pieces()).isEqualTo(1);
         assertThat(alarms.alarms()).isEmpty();
+    }
+
+    @Test
+    void whatAJobHasSentIsCountedByItsStorageAndItsTicketEndsWithIt() throws Exception {
+        List<JobOrder> orders = new CopyOnWriteArrayList<>();
+        JobRecord job =
+                ended(
+                        backup(
+                                crit(),
+                                order -> {
+                                    orders.add(order);
+                                    store(crit(), order, true);
+                                    return Outcome.newBuilder()
+                                            .setState(Outcome.State.FAILED)
+                                            .setTotals(
+                                                    Progress.newBuilder().setBytesStored(1L << 45));
+                                }));
+
+        assertThat(job.totals().bytesStored()).as("one small node").isBetween(1L, 200L);
+        assertThatThrownBy(() -> store(crit(), orders.getFirst())).hasMessageContaining("is over");
+    }
+
+    @Test
+    void whoHasUsedUpHisQuotaGetsNoTicket() throws Exception {
+        ClusterLog log =
+                follow(
+                        cluster -> {
+                            cluster.set(TestCluster.CRIT, Map.of("quota", "1MB"));
+                            cluster.pass(
+                                    Duration.between(
+                                            Instant.ofEpochMilli(cluster.now() / 1000),
+                                            Instant.now()));
+                            cluster.apply(
+                                    new Command.JobEnded(
+                                            cluster.backup(TestCluster.CRIT, 2).id(),
+                                            JobState.FAILED,
+                                            Optional.empty(),
+                                            Optional.empty(),
+                                            JobTotals.NONE.withStored(1_000_000),
+                                            "",
+                                            Optional.empty()));
+                            var _ = cluster.backup(TestCluster.CRIT, 1);
+                        },
+                        crit(),
+                        order -> completed(store(crit(), order)));
+
+        assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
+        assertThat(job(log).message())
+                .contains("has used up its quota", "holdfast client set crit --quota");
     }
 
     /** Once this was a job that nothing could end, and that held up every planned move. */

@@ -49,7 +49,8 @@ class RecoveryPointTest {
                                         Duration.ZERO,
                                         Optional.of(TARGET),
                                         Optional.empty(),
-                                        PolicyResource.USUAL_SHRINK)
+                                        PolicyResource.USUAL_SHRINK,
+                                        Optional.empty())
                                 .toResource(new UUID(0x70, 1)));
     }
 

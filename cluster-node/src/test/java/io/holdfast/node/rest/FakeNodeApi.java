@@ -278,7 +278,14 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                         .filter(r -> r.type().equals("client"))
                         .map(r ->
                                 new ClientView(
-                                        r.id(), r.name(), Moment.of(0), null, "idle", null, null))
+                                        r.id(),
+                                        r.name(),
+                                        Moment.of(0),
+                                        null,
+                                        "idle",
+                                        null,
+                                        null,
+                                        null))
                         .toList());
     }
 

@@ -39,6 +39,7 @@ import java.util.function.Supplier;
 /** The collector of a storage, as the leader calls it. Blocking; thread-safe. */
 public final class CollectorClient {
     private static final Duration CALL = Duration.ofSeconds(30);
+    private static final Duration BRIEF = Duration.ofSeconds(5);
     private static final Duration EXPLAIN = Duration.ofMinutes(30);
 
     /** Of one explanation, all of which the leader has in memory: half a million pieces. */
@@ -90,12 +91,21 @@ public final class CollectorClient {
 
     /** Ends what jobs that are over have open there. */
     public void endJobs(Collection<UUID> jobs) throws RemoteException {
+        var _ = end(jobs, CALL);
+    }
+
+    /** The same of one job, with little patience. Answers the bytes that it has sent; empty from a storage too old to count them. */
+    public Optional<Long> endJob(UUID job) throws RemoteException {
+        return end(List.of(job), BRIEF).stream().findFirst();
+    }
+
+    private List<Long> end(Collection<UUID> jobs, Duration patience) throws RemoteException {
         EndJobsRequest request =
                 EndJobsRequest.newBuilder()
                         .setContext(contexts.get())
                         .setJobs(Wire.uuids(jobs))
                         .build();
-        var _ = call(() -> stub(CALL).endJobs(request));
+        return call(() -> stub(patience).endJobs(request)).getSentList();
     }
 
     /** The form on the wire. */

@@ -205,8 +205,9 @@ public final class CollectorService extends CollectorGrpc.CollectorImplBase
                 replies,
                 () -> {
                     var _ = check.accept(request.getContext());
-                    sessions.end(Wire.uuids(request.getJobs(), MAX_IDS));
-                    return EndJobsReply.getDefaultInstance();
+                    return EndJobsReply.newBuilder()
+                            .addAllSent(sessions.end(Wire.uuids(request.getJobs(), MAX_IDS)))
+                            .build();
                 });
     }
 

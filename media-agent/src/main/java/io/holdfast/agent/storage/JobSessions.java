@@ -1,5 +1,6 @@
 package io.holdfast.agent.storage;
 
+import java.util.List;
 import java.util.Collection;
 import java.util.Set;
 import java.util.UUID;
@@ -12,6 +13,6 @@ public interface JobSessions {
     /** Their ids. */
     Set<UUID> jobs();
 
-    /** Ends the sessions of these jobs; their tickets open no more. */
-    void end(Collection<UUID> jobs);
+    /** Ends the sessions of these jobs; their tickets open no more. Answers the bytes that each has sent. */
+    List<Long> end(Collection<UUID> jobs);
 }

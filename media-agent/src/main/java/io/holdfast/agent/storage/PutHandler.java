@@ -109,11 +109,13 @@ final class PutHandler implements StreamObserver<PutFrames> {
                     "Frame has sequence number " + frames.sequence + ", expected " + (appended + 1),
                     "Number the frames of a stream 1, 2, 3, ...");
         }
+        long frameBytes = 0;
         long bytes = 0;
         for (int i = 0; i < frames.count(); i++) {
+            frameBytes += frames.length(i);
             bytes += Math.max(LEAST_BYTES, frames.length(i));
         }
-        session.send(frames.count(), bytes);
+        session.send(frames.count(), bytes, frameBytes);
         requireRoom(session, frames.count(), bytes);
         for (int i = 0; i < frames.count(); i++) {
             append(session, frames, i);

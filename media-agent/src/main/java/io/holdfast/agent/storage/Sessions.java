@@ -69,8 +69,14 @@ final class Sessions {
             this.lastUse = now;
         }
 
-        /** Counts what is sent. @throws io.grpc.StatusRuntimeException REFUSED for more than it may */
-        void send(int frames, long bytes) {
+        /**
+         * Counts what is sent.
+         *
+         * @param bytes what the frames count for
+         * @param frameBytes how long they are
+         * @throws io.grpc.StatusRuntimeException REFUSED for more than it may
+         */
+        void send(int frames, long bytes, long frameBytes) {
             if (purpose != Purpose.BACKUP) {
                 return;
             }
@@ -80,9 +86,12 @@ final class Sessions {
                                 + spent.job
                                 + " has sent the "
                                 + ticket.getMaxBytes()
-                                + " bytes that its ticket allows",
-                        "Split the source, or order the job again");
+                                + " bytes that its ticket allows: all that was left of its client's quota, if that has one",
+                        "See: holdfast client show "
+                                + ticket.getFields().getClientName()
+                                + ". Raise its --quota, or back up less");
             }
+            spent.frameBytes.addAndGet(frameBytes);
             share.sent(frames, bytes);
         }
 
@@ -138,6 +147,7 @@ final class Sessions {
         final long since;
         int opened;
         final AtomicLong bytes = new AtomicLong();
+        final AtomicLong frameBytes = new AtomicLong();
         final AtomicInteger commits = new AtomicInteger();
         volatile long lastUse;
         volatile boolean over;
@@ -201,6 +211,9 @@ final class Sessions {
 
     /** How long it is remembered what a job has used: until its ticket has ended. */
     private static final long REMEMBERED_NANOS = Tickets.LIFE.plusHours(1).toNanos();
+
+    /** The same of a job that has sent something and is not over: its agent can keep it open, and be given a new ticket. */
+    private static final long OPEN_REMEMBERED_NANOS = TimeUnit.DAYS.toNanos(400);
 
     private static final long MOST_MARGIN_BYTES = 2L << 30;
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -323,12 +336,17 @@ final class Sessions {
                 .collect(Collectors.toSet());
     }
 
-    /** Ends what these jobs have open, and lets them open no more, also where they have opened none yet. */
-    synchronized void endJobs(Collection<UUID> over) {
+    /**
+     * Ends what these jobs have open, and lets them open no more, also where they have opened none yet.
+     *
+     * @return the bytes that each has sent
+     */
+    synchronized List<Long> endJobs(Collection<UUID> over) {
         for (UUID job : over) {
             spent(job).over = true;
         }
         open.values().stream().filter(session -> session.spent.over).toList().forEach(this::end);
+        return over.stream().map(job -> spent(job).frameBytes.get()).toList();
     }
 
     /**
@@ -412,7 +430,12 @@ final class Sessions {
         over.forEach(this::end);
         Set<UUID> used = jobs();
         jobs.values()
-                .removeIf(job -> !used.contains(job.job) && now - job.lastUse > REMEMBERED_NANOS);
+                .removeIf(job ->
+                        !used.contains(job.job)
+                                && now - job.lastUse
+                                        > (job.over || job.bytes.get() == 0
+                                                ? REMEMBERED_NANOS
+                                                : OPEN_REMEMBERED_NANOS));
     }
 
     /** Ends all. */

@@ -241,8 +241,8 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     }
 
     @Override
-    public void end(Collection<UUID> jobs) {
-        sessions.endJobs(jobs);
+    public List<Long> end(Collection<UUID> jobs) {
+        return sessions.endJobs(jobs);
     }
 
     /** Open sessions now. */

@@ -189,6 +189,28 @@ class StolenAgentTest extends StorageContract {
                 ErrorDetail.Code.REFUSED);
     }
 
+    /** Its agent can keep a job open for weeks, and is given a new ticket whenever it breaks the line. */
+    @Test
+    void whatAnOpenJobHasSentIsNotForgottenAndCountsAlsoWhereTheStoreHadIt() throws Exception {
+        byte[] frame = TestFrames.data(1, 100_000);
+        var _ = store.append(EVIL, frame, 0, frame.length);
+        StorageClient evil = evil();
+        StorageSession first = open(backupTicket(1, "evil").setMaxBytes(150_000));
+        putAll(evil, first, List.of(frame));
+        evil.closeSession(first);
+        nanos.addAndGet(Duration.ofDays(20).toNanos());
+        service.expireSessions();
+
+        StorageSession second = open(backupTicket(1, "evil").setMaxBytes(150_000));
+
+        assertThat(
+                        refused(
+                                () -> putAll(evil, second, List.of(TestFrames.data(2, 100_000))),
+                                ErrorDetail.Code.REFUSED))
+                .hasMessageContaining("quota");
+        assertThat(service.end(List.of(new UUID(8, 1)))).containsExactly((long) frame.length);
+    }
+
     /** Each is a round trip to the other site, for which everybody waits. */
     @Test
     void itAsksForFewCommitsAtOnce() throws Exception {

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param idle why its schedule starts none while this site is active; absent when it does
  * @param rpo how it stands to the RPO of its policy; absent without one
  * @param rto how it stands to the RTO of its policy; absent without one
+ * @param quota how it stands to its quota; absent without one
  */
 public record ClientView(
         UUID id,
@@ -21,7 +22,22 @@ public record ClientView(
         @Nullable Moment nextBackup,
         @Nullable String idle,
         @Nullable Rpo rpo,
-        @Nullable Rto rto) {
+        @Nullable Rto rto,
+        @Nullable Quota quota) {
+    /**
+     * It may send no more within 30 days.
+     *
+     * @param bytes that it may send
+     * @param sent by its backups that have ended
+     * @param since from when that is counted
+     */
+    public record Quota(long bytes, long sent, Moment since) {
+        /** For people: {@code 120 GB of 500 GB}. */
+        public String words() {
+            return Sizes.of(sent) + " of " + Sizes.of(bytes);
+        }
+    }
+
     /**
      * No more may be lost than what changed within the target.
      *

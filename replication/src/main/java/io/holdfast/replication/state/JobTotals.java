@@ -8,7 +8,7 @@ package io.holdfast.replication.state;
  * @param sourceBytes bytes that the piece represents
  * @param bytesRead bytes read from the source, or written to the target
  * @param bytesNew of those, in chunks that the storage lacked, before compression
- * @param bytesStored the same, as sealed frames
+ * @param bytesStored the same, as sealed frames; counted by the storage, unless that was silent at the job's end
  * @param warnings files that vanished or could not be read
  * @param asideMillis of a restore test: how long it took to compare the files, and to run its program
  */
@@ -31,6 +31,19 @@ public record JobTotals(
             long bytesStored,
             long warnings) {
         this(files, filesUnchanged, sourceBytes, bytesRead, bytesNew, bytesStored, warnings, 0);
+    }
+
+    /** The same with another {@link #bytesStored}. */
+    public JobTotals withStored(long bytes) {
+        return new JobTotals(
+                files,
+                filesUnchanged,
+                sourceBytes,
+                bytesRead,
+                bytesNew,
+                bytes,
+                warnings,
+                asideMillis);
     }
 
     /** Nothing moved. */

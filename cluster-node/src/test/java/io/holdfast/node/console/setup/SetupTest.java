@@ -138,6 +138,7 @@ class SetupTest {
                                 null,
                                 null,
                                 new ClientView.Rpo("3h", 60, held, 720, null),
+                                null,
                                 null)));
     }
 
