@@ -506,6 +506,7 @@ public final class JobPlanner {
                                 lookup.state()
                                         .revokedSince()
                                         .test(row.client(), row.backupTimeMicros()))
+                        .setElsewhere(NamedSources.isFromElsewhere(row, job))
                         .setTrusted(pair.output().has("trusted"))
                         .setDryRun(pair.output().params().contains(DRY_RUN));
         pair.output().param(FROM).ifPresent(restore::setFrom);

@@ -1,5 +1,7 @@
 package io.holdfast.node.jobs;
 
+import java.util.function.BiPredicate;
+import java.util.UUID;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.proto.v1.NamedSource;
 import io.holdfast.agent.wire.Wire;
@@ -89,11 +91,39 @@ final class NamedSources {
         return "holdfast restore " + Shrinkage.quoted(row.piece() + ":" + source);
     }
 
+    private static String path(CatalogRecord row, @Nullable String from) {
+        return from == null || from.isEmpty() ? row.root() : "/" + from;
+    }
+
+    private static Optional<String> sourceAt(CatalogRecord row, String path) {
+        return namedIn(row).filter(source -> Source.path(source).equals(path)).findFirst();
+    }
+
+    /**
+     * Whether a restore gives a dump to another machine than the one that made it: to the client's agent at the other site, or
+     * to another server of the same agent. Whoever has stolen the one must not get the other by that.
+     */
+    static boolean isFromElsewhere(CatalogRecord row, JobRecord restore) {
+        Identifier output = restore.job().pairs().getFirst().output();
+        Optional<Identifier> dumped =
+                sourceAt(row, path(row, output.param("from").orElse(null)))
+                        .map(source -> Source.parse(source).identifier(output.endpoint(), "READ"));
+        return !row.optional()
+                        .getOrDefault("epoch", "")
+                        .endsWith("." + restore.epoch().site().word())
+                || dumped.filter(input -> !server(input).equals(server(output))).isPresent();
+    }
+
+    private static List<String> server(Identifier identifier) {
+        return List.of(
+                identifier.param("IP").orElse(""), identifier.param("server").orElse("main"));
+    }
+
     /** Refuses to give a method what it has not dumped. */
     static void requireRestorable(
             CatalogRecord row, @Nullable String from, List<String> include, Source target) {
-        String path = from == null || from.isEmpty() ? row.root() : "/" + from;
-        Optional<String> source = namedIn(row).filter(s -> Source.path(s).equals(path)).findFirst();
+        String path = path(row, from);
+        Optional<String> source = sourceAt(row, path);
         String method = source.map(Source::parse).map(Source::method).orElse(Source.FILES);
         if (!method.equals(target.method())
                 && !(MYSQL.contains(method) && MYSQL.contains(target.method()))) {
@@ -152,17 +182,20 @@ final class NamedSources {
                 .toList();
     }
 
-    /** The newest pieces that have the named sources of a backup: a method may go on where its logs ended there.
-     * None from before a revocation: it would live on in an honest piece. */
+    /**
+     * The newest pieces that have the named sources of a backup: a method may go on where its logs ended there. None from
+     * before a revocation, and none of the other site's machine: a thief's dump would live on in an honest piece.
+     */
     static ByteString before(ClusterState state, JobRecord backup) {
+        BiPredicate<UUID, Long> revoked = state.revokedSince();
         return Wire.bytes(
                 Source.allOf(backup.job().pairs().getFirst().input()).stream()
                         .map(Source::toString)
                         .flatMap(source ->
                                 JobPlanner.known(state, backup)
                                         .filter(job ->
-                                                !state.revokedSince()
-                                                        .test(job.client(), job.openedMicros()))
+                                                !revoked.test(job.client(), job.openedMicros()))
+                                        .filter(job -> job.epoch().site() == backup.epoch().site())
                                         .filter(job ->
                                                 job.row().filter(r -> has(r, source)).isPresent())
                                         .limit(1))

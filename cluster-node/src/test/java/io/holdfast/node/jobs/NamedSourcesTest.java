@@ -1,5 +1,10 @@
 package io.holdfast.node.jobs;
 
+import java.time.InstantSource;
+import java.time.Instant;
+import io.holdfast.standard.RevocationResource;
+import io.holdfast.agent.tls.Revocation;
+import io.holdfast.node.rest.TestPki;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -149,5 +154,64 @@ class NamedSourcesTest {
         CatalogRecord alone = piece("postgres://orders");
         assertThatThrownBy(() -> restore(alone, alone.root(), ""))
                 .hasMessageContaining("no old place");
+    }
+
+    private boolean isElsewhere(CatalogRecord row, String target) {
+        JobRecord job = restore(row, target, "");
+        return JobPlanner.restoreOrder(
+                        cluster.lookup(),
+                        job,
+                        row,
+                        TestCluster.chunkId(1),
+                        Wire.context(TestCluster.CLUSTER, job.epoch(), new UUID(5, 5)))
+                .getRestore()
+                .getElsewhere();
+    }
+
+    @Test
+    void aDumpIsAtHomeOnlyOnTheMachineThatMadeIt() {
+        CatalogRecord local = piece("postgres://orders");
+        CatalogRecord far = piece("postgres://orders?server:far");
+        assertThat(isElsewhere(local, "postgres://copy?server:main")).isFalse();
+        assertThat(isElsewhere(far, "postgres://copy?server:far")).isFalse();
+        assertThat(isElsewhere(far, "postgres://copy")).isTrue();
+        assertThat(isElsewhere(local, "postgres://copy?IP:127.10.11.45")).isTrue();
+
+        cluster = cluster.failover(new Epoch(2, Site.DR));
+        CatalogRecord ofStandIn = piece("postgres://orders");
+        assertThat(isElsewhere(local, "postgres://orders")).isTrue();
+        assertThat(isElsewhere(ofStandIn, "postgres://orders")).isFalse();
+
+        cluster = cluster.failover(new Epoch(3, Site.LOCAL));
+        assertThat(isElsewhere(ofStandIn, "postgres://orders")).isTrue();
+        assertThat(isElsewhere(local, "postgres://orders")).isFalse();
+    }
+
+    @Test
+    void noDumpOfTheOtherMachineLivesOnInAPiece() {
+        piece("mariadb://shop");
+        cluster = cluster.failover(new Epoch(2, Site.DR));
+
+        assertThat(order(backup("mariadb://shop")).getBefore()).isEmpty();
+    }
+
+    @Test
+    void norOneFromBeforeARevocation() {
+        piece("mariadb://shop");
+        String signed =
+                Revocation.sign(
+                                new TestPki(TestCluster.CLUSTER).of("operator", "ada"),
+                                List.of("agent/" + TestCluster.CRIT),
+                                InstantSource.fixed(Instant.ofEpochMilli(cluster.now() / 1000)))
+                        .text();
+        cluster.put(
+                new RevocationResource("crit", signed, "ada", "").toResource(new UUID(0x4e7, 1)));
+
+        JobRecord first = backup("mariadb://shop");
+        assertThat(order(first).getBefore()).isEmpty();
+
+        JobRecord honest = cluster.complete(first);
+        assertThat(order(backup("mariadb://shop")).getBefore())
+                .isEqualTo(Wire.bytes(honest.pieceHeader().orElseThrow()));
     }
 }

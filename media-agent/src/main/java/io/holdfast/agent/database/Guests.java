@@ -4,60 +4,72 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.agent.DurableFile;
 import io.holdfast.agent.join.Token;
-import io.holdfast.agent.stream.Dump;
-import io.holdfast.agent.stream.Stored;
-import io.holdfast.agent.stream.StreamMethod.Loading;
+import io.holdfast.agent.piece.JobMonitor;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
 
 /**
- * Remembers that a stranger's dump was loaded into a database, so that this client's own dumps of it count as a stranger's, too.
- * What a thief has put there would else run as a superuser in their restore. The mark is a file of the agent: nothing in the
- * database can take it away.
+ * Knows the databases of MariaDB into which a stranger's dump was loaded, so that this client's own dumps of them count as a
+ * stranger's, too. What a thief has put there would else run as a superuser in their restore. A guest can remove all that is in
+ * its database, so the mark is a file of the agent.
+ *
+ * @param home the agent's folder
  */
-final class Guests {
-    private final Path file;
-    private final String database;
+record Guests(Path home, MariaDb server, String database) {
+    /** What a guest has made runs as that guest, also in a copy under another name. */
+    private static final String CODE_OF_GUESTS =
+            """
+            SELECT count(*) FROM (SELECT definer FROM information_schema.views WHERE table_schema = DATABASE()
+            UNION ALL SELECT definer FROM information_schema.triggers WHERE trigger_schema = DATABASE()
+            UNION ALL SELECT definer FROM information_schema.events WHERE event_schema = DATABASE()
+            UNION ALL SELECT definer FROM information_schema.routines WHERE routine_schema = DATABASE()) code
+            WHERE LOCATE('holdfast_guest_', definer) = 1\
+            """;
 
-    /**
-     * The mark of one name, on all servers of a kind.
-     *
-     * @param home the agent's folder
-     */
-    Guests(Path home, String kind, String database) {
-        this.database = kind + "://" + database;
-        this.file = home.resolve("guests").resolve(Token.digest(this.database));
-    }
-
-    /** Says in a dump whether the database is marked. */
-    void note(Dump dump) {
-        if (Files.exists(file)) {
-            dump.note(Stored.GUEST, "true");
-        }
-    }
-
-    /** The same loading, which marks the database. One that the operator vouches for takes the mark away. */
-    Loading marking(Loading loading) {
-        return stored -> {
-            boolean marks = stored.foreign() && !stored.dryRun() && !Files.exists(file);
-            if (marks) {
-                DurableFile.syncParent(Files.createDirectories(file.resolveSibling("")));
-                DurableFile.write(file, (database + "\n").getBytes(UTF_8));
-            }
-            String done;
-            try {
-                done = loading.from(stored);
-            } catch (IOException e) {
-                if (marks) {
-                    Files.delete(file);
+    /** Two files of settings may reach one server, and a server may take no notice of case: the mark of any counts. */
+    boolean isMarked(JobMonitor monitor) throws IOException {
+        if (Files.isDirectory(folder())) {
+            try (DirectoryStream<Path> marks =
+                    Files.newDirectoryStream(folder(), anyCase() + "*")) {
+                if (marks.iterator().hasNext()) {
+                    return true;
                 }
-                throw e;
             }
-            if (stored.trusted() && !stored.dryRun()) {
-                Files.deleteIfExists(file);
-            }
-            return done;
-        };
+        }
+        return !server.sql(monitor, database, CODE_OF_GUESTS).equals("0");
+    }
+
+    /** Before the database is made. The mark of a restore that fails goes when its database has. */
+    void mark(Restoring restoring) throws IOException {
+        DurableFile.syncParent(Files.createDirectories(folder()));
+        DurableFile.write(file(), (database + "\n").getBytes(UTF_8));
+        restoring.unlessDone(
+                "The mark " + file(),
+                lasting -> {
+                    if (!server.has(lasting, database)) {
+                        unmark();
+                    }
+                });
+    }
+
+    /** Of this very name on this server alone. */
+    void unmark() throws IOException {
+        Files.deleteIfExists(file());
+    }
+
+    private Path folder() {
+        return home.resolve("guests");
+    }
+
+    private String anyCase() {
+        return Token.digest("mariadb://" + database.toLowerCase(Locale.ROOT));
+    }
+
+    private Path file() {
+        String settings = String.valueOf(server.server().file().getFileName());
+        return folder().resolve(anyCase() + "." + Token.digest(settings + "/" + database));
     }
 }

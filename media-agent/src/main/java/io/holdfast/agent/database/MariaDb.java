@@ -94,6 +94,24 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
         return rows(monitor, database, query).stream().map(List::getFirst).toList();
     }
 
+    /** Whether there is a database of just that name. */
+    boolean has(JobMonitor monitor, String database) throws IOException {
+        return names(monitor, "", "SELECT HEX(schema_name) FROM information_schema.schemata")
+                .contains(database);
+    }
+
+    /** Lets a guest in no more, and ends its sessions: a dump can give it a password that its writer knows. */
+    void lockOut(MariaDb guest, JobMonitor monitor) throws IOException {
+        sql(
+                monitor,
+                "",
+                "ALTER USER "
+                        + guest.account()
+                        + " ACCOUNT LOCK; /*M! KILL USER '"
+                        + guest.guest()
+                        + "' */");
+    }
+
     /** The guest's account, as statements name it. */
     String account() {
         return "'%s'@'%s'"

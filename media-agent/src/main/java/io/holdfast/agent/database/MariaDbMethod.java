@@ -55,9 +55,12 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     public Dumping dump(Identifier input) {
         String database = database(input);
         return dump -> {
-            guests(database).note(dump);
             try {
-                dump(server(input), database, dump);
+                MariaDb server = server(input);
+                if (new Guests(home, server, database).isMarked(dump.monitor())) {
+                    dump.note(Stored.GUEST, "true");
+                }
+                dump(server, database, dump);
             } catch (JobFailed e) {
                 throw withNextStep(e);
             }
@@ -82,12 +85,14 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                     "Restore it under another name, and copy what you need");
         }
         Optional<Instant> until = Logs.until(output);
-        return guests(database).marking(stored -> load(server(output), database, until, stored));
-    }
-
-    /** Both methods may reach the same server. */
-    private Guests guests(String database) {
-        return new Guests(home, "mariadb", database);
+        return stored -> {
+            Guests guests = new Guests(home, server(output), database);
+            String done = load(guests, until, stored);
+            if (stored.trusted() && !stored.dryRun()) {
+                guests.unmark();
+            }
+            return done;
+        };
     }
 
     private MariaDb server(Identifier identifier) throws IOException {
@@ -147,27 +152,28 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                 logs.get()::add);
     }
 
-    private static String load(
-            MariaDb server, String database, Optional<Instant> until, Stored stored)
+    private static String load(Guests guests, Optional<Instant> until, Stored stored)
             throws IOException {
+        MariaDb server = guests.server();
+        String database = guests.database();
         JobMonitor monitor = stored.monitor();
         String what = "Database " + database;
-        boolean exists =
-                server.names(
-                                monitor,
-                                "",
-                                "SELECT HEX(schema_name) FROM information_schema.schemata")
-                        .contains(database);
+        boolean exists = server.has(monitor, database);
         Restoring.requireFree(stored, exists, what);
         if (stored.foreign() && (exists || until.isPresent())) {
             throw new JobFailed(
-                    "This backup is another client's: it can be restored only under a new name, and without --until,"
+                    "This backup counts as another client's: it can be restored only under a new name, and without --until,"
                             + " because logs can write to any database. Nothing was restored");
         }
         if (exists) {
             MariaDbSwap.requireNoKeysInto(server, database, monitor);
         }
         Stored base = Logs.base(stored, until);
+        if (base.foreign() && until.isPresent()) {
+            throw new JobFailed(
+                    "--until begins with the dump before this one, and nothing was restored. "
+                            + base.doubt().orElse(""));
+        }
         String collation = Restoring.word(base, "collation");
         String original =
                 base.note("name")
@@ -183,6 +189,9 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             // What a thief has written is never dumped again and run with more rights, as a move
             // would.
             String fresh = stored.foreign() ? database : restoring.name("new");
+            if (stored.foreign()) {
+                guests.mark(restoring);
+            }
             create(server, fresh, collation, restoring);
             InputStream script =
                     MariaDbScript.of(
@@ -195,12 +204,15 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             MariaDbCaveats caveats = new MariaDbCaveats(server, fresh, monitor);
             if (stored.foreign()) {
                 MariaDb guest = guest(server, fresh, restoring);
+                restoring.unlessDone(
+                        "A session of " + guest.account(),
+                        lasting -> server.lockOut(guest, lasting));
                 guest.client(fresh).run(monitor, script);
-                server.sql(monitor, "", "ALTER USER " + guest.account() + " ACCOUNT LOCK");
+                server.lockOut(guest, monitor);
                 String more = caveats.disabledEvents() + caveats.floats();
                 restoring.done();
                 return told
-                        + ". It is another client's, so its views and routines run as "
+                        + ". It counts as another client's, so its views and routines run as "
                         + guest.account()
                         + ", who has no other right"
                         + more;

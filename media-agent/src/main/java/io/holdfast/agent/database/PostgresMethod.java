@@ -31,6 +31,12 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
     /** What the archive has of a database only under its own name. For {@code psql --set db=NAME}. */
     private static final String PROPERTIES = "database.sql";
 
+    /**
+     * An empty schema that marks a database into which a stranger's dump was loaded. It is not the guest's, who so cannot drop it,
+     * and it stays with the database when that is renamed, copied or given to another owner.
+     */
+    private static final String MARK = "holdfast_guest";
+
     private static final int MOST_BYTES = 4 << 20;
 
     private static final String LOCALE =
@@ -92,6 +98,9 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
             END $$\
             """;
 
+    private static final String LOCK_OUT =
+            "ALTER ROLE %1$s NOLOGIN PASSWORD NULL; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '%1$s'";
+
     @Override
     public String name() {
         return Postgres.KIND;
@@ -111,10 +120,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
     @Override
     public Dumping dump(Identifier input) {
         String database = database(input);
-        return dump -> {
-            new Guests(home, name(), database).note(dump);
-            dump(new Postgres(Server.of(home, name(), input)), database, dump);
-        };
+        return dump -> dump(new Postgres(Server.of(home, name(), input)), database, dump);
     }
 
     @Override
@@ -127,9 +133,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                             + ": PostgreSQL keeps logs of a whole server, not of one database",
                     "Choose a backup with --at. For any moment, back up the source pgbase://main");
         }
-        return new Guests(home, name(), database)
-                .marking(stored ->
-                        load(new Postgres(Server.of(home, name(), output)), database, stored));
+        return stored -> load(new Postgres(Server.of(home, name(), output)), database, stored);
     }
 
     private static String database(Identifier identifier) {
@@ -155,11 +159,29 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         if (!locale[3].isEmpty()) {
             dump.note("icu", locale[3]);
         }
-        dump.add(DUMP, postgres.client("pg_dump", database).and("--format=custom", "--compress=0"));
+        if (isMarked(postgres, database, monitor)) {
+            dump.note(Stored.GUEST, "true");
+        }
+        dump.add(
+                DUMP,
+                postgres.client("pg_dump", database)
+                        .and("--format=custom", "--compress=0", "--exclude-schema=" + MARK));
         dump.add(ROLES, postgres.sql(monitor, named.apply(USED_ROLES)).getBytes(UTF_8));
         dump.add(
                 PROPERTIES,
                 (postgres.sql(monitor, named.apply(PROPERTY_STATEMENTS)) + "\n").getBytes(UTF_8));
+    }
+
+    /** A guest may have chosen the database's {@code search_path}. */
+    private static boolean isMarked(Postgres postgres, String database, JobMonitor monitor)
+            throws IOException {
+        return !postgres.psql(database)
+                .text(
+                        monitor,
+                        "SET search_path = pg_catalog; SELECT count(*) FROM pg_namespace WHERE nspname = '"
+                                + MARK
+                                + "';\n")
+                .equals("0");
     }
 
     private static String load(Postgres postgres, String database, Stored stored)
@@ -167,10 +189,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         JobMonitor monitor = stored.monitor();
         String what = "Database " + database;
         String locale = locale(stored);
-        // A database that was renamed has lost its mark, and may still have its guest.
-        boolean foreign =
-                stored.foreign()
-                        || (!stored.trusted() && roles(stored).contains("holdfast_guest_"));
+        boolean foreign = stored.foreign();
         boolean exists =
                 !postgres.sql(
                                 monitor,
@@ -195,7 +214,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                     "CREATE DATABASE %s TEMPLATE template0 %s; REVOKE ALL ON DATABASE %s FROM PUBLIC"
                             .formatted(fresh, locale, fresh));
             if (foreign) {
-                fillAsGuest(postgres, fresh, guest, stored);
+                fillAsGuest(postgres, fresh, guest, stored, restoring);
             } else {
                 fill(postgres, fresh, stored);
             }
@@ -216,7 +235,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
             }
             return Restoring.told(stored, exists, what)
                     + (foreign
-                            ? ". It is, or once was, another client's, so all in it belongs to role "
+                            ? ". It counts as another client's, so all in it belongs to role "
                                     + guest
                                     + ", which has no other right"
                             : "");
@@ -280,8 +299,14 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
      * As a superuser, a dump could run {@code COPY ... PROGRAM}. And a role that was only set can be reset, so the guest logs
      * in itself. Its objects stay its own: with another owner, their functions would have that one's rights.
      */
-    private static void fillAsGuest(Postgres postgres, String database, String guest, Stored stored)
+    private static void fillAsGuest(
+            Postgres postgres, String database, String guest, Stored stored, Restoring restoring)
             throws IOException {
+        postgres.psql(database).text(stored.monitor(), "CREATE SCHEMA " + MARK + ";\n");
+        // A dump can give the guest a password that its writer knows.
+        restoring.unlessDone(
+                "The login of role " + guest,
+                lasting -> postgres.sql(lasting, LOCK_OUT.formatted(guest)));
         String password = Restoring.password();
         postgres.sql(
                 stored.monitor(),
@@ -312,6 +337,6 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                         "--no-tablespaces",
                         "--no-publications",
                         "--no-subscriptions"));
-        postgres.sql(stored.monitor(), "ALTER ROLE " + guest + " NOLOGIN PASSWORD NULL");
+        postgres.sql(stored.monitor(), LOCK_OUT.formatted(guest));
     }
 }

@@ -118,14 +118,14 @@ public final class Stored {
                                                 "This backup has no dump at '"
                                                         + order.getFrom()
                                                         + "'; nothing was restored. Choose another one"));
-                if (stored.foreign() && !order.hasGrant()) {
-                    monitor.warn(
-                            (order.getRevoked()
-                                            ? "Its client was revoked after this backup"
-                                            : "A stranger's dump was loaded into this database once")
-                                    + ", so it counts as another client's. If you know that no attacker has written it, say so in the target: METHOD://NAME?trusted");
+                Optional<String> doubt = stored.doubt();
+                doubt.ifPresent(monitor::warn);
+                String done;
+                try {
+                    done = loading.from(stored);
+                } catch (JobFailed e) {
+                    throw doubt.map(why -> new JobFailed(e.getMessage() + ". " + why)).orElse(e);
                 }
-                String done = loading.from(stored);
                 return Outcome.newBuilder()
                         .setState(
                                 monitor.warnings() > 0
@@ -139,6 +139,20 @@ public final class Stored {
         };
     }
 
+    /** Why a dump of this very client counts as another one's, and what to do; empty when it does not. */
+    public Optional<String> doubt() {
+        String why =
+                order.getRevoked()
+                        ? "Its client was revoked after this backup"
+                        : order.getElsewhere()
+                                ? "The dump was made on another machine than the one that loads it"
+                                : "A stranger's dump was loaded into this database once";
+        return Optional.of(
+                        why
+                                + ", so it counts as another client's. If you know that no attacker has written it, say so in the target: METHOD://NAME?trusted")
+                .filter(_ -> foreign() && !order.hasGrant());
+    }
+
     /** What the job reports to. */
     public JobMonitor monitor() {
         return monitor;
@@ -150,11 +164,15 @@ public final class Stored {
     }
 
     /**
-     * Whether it may have been written to take over this machine: it is another client's, of one that was revoked since, or a {@link #GUEST}'s, and
+     * Whether it may have been written to take over this machine: it is another client's or another machine's, of one that was revoked since, or a {@link #GUEST}'s, and
      * nobody vouches for it.
      */
     public boolean foreign() {
-        return (order.hasGrant() || order.getRevoked() || note(GUEST).isPresent()) && !trusted();
+        return (order.hasGrant()
+                        || order.getRevoked()
+                        || order.getElsewhere()
+                        || note(GUEST).isPresent())
+                && !trusted();
     }
 
     /** Whether the operator vouches for it. */

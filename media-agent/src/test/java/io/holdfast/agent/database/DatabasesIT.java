@@ -235,11 +235,14 @@ class DatabasesIT {
                         pg(
                                 "guest",
                                 "SELECT count(*), bool_or(rolcanlogin OR rolsuper) FROM t, pg_roles WHERE rolname ~ '^holdfast'"))
-                .isEqualTo("1|f");
+                .matches("\\d+\\|f");
         pg(
                 "guest",
                 "SELECT format('REASSIGN OWNED BY %I TO postgres', rolname) FROM pg_roles WHERE rolname ~ '^holdfast' \\gexec");
-        Backup ofHost = client.backup("postgres://guest").complete();
+        pg(
+                "postgres",
+                "ALTER DATABASE guest RENAME TO renamed; CREATE DATABASE guest2 TEMPLATE renamed; DROP DATABASE renamed");
+        Backup ofHost = client.backup("postgres://guest2").complete();
         assertThat(client.restore(ofHost, "postgres://again").outcome.getMessage())
                 .contains("holdfast_guest_");
         AgentFixture.Run revoked =
@@ -249,8 +252,15 @@ class DatabasesIT {
                 .singleElement()
                 .asString()
                 .contains("?trusted");
+        AgentFixture.Run atStandIn =
+                client.restore(backup, "postgres://standin", order -> order.setElsewhere(true));
+        assertThat(atStandIn.outcome.getMessage()).contains("holdfast_guest_");
+        assertThat(atStandIn.logOf(LogLine.Level.WARNING))
+                .singleElement()
+                .asString()
+                .contains("another machine");
         assertThat(client.dir.resolve("pg-owned")).doesNotExist();
-        pg("postgres", "DROP DATABASE again; DROP DATABASE revoked");
+        pg("postgres", "DROP DATABASE again; DROP DATABASE revoked; DROP DATABASE standin");
 
         complete(
                 client.restore(
@@ -258,7 +268,37 @@ class DatabasesIT {
                         "postgres://trusted?trusted",
                         order -> order.setRevoked(true).setTrusted(true)));
         assertThat(client.dir.resolve("pg-owned")).as("what a superuser's restore does").exists();
-        pg("postgres", "DROP DATABASE thief; DROP DATABASE guest; DROP DATABASE trusted");
+        pg("postgres", "DROP DATABASE thief; DROP DATABASE guest2; DROP DATABASE trusted");
+    }
+
+    @Test
+    void aThiefsPostgresDumpCannotTakeItsMarkAway() throws Exception {
+        pg("postgres", "CREATE DATABASE eraser");
+        pg(
+                "eraser",
+                """
+                CREATE FUNCTION public.f() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
+                  BEGIN DROP SCHEMA holdfast_guest; EXCEPTION WHEN OTHERS THEN NULL; END;
+                  BEGIN ALTER SCHEMA holdfast_guest RENAME TO harmless; EXCEPTION WHEN OTHERS THEN NULL; END;
+                  EXECUTE format('ALTER DATABASE %I SET search_path = public, pg_catalog', current_database());
+                  RETURN true; END $$;
+                CREATE TABLE t (v text CHECK (public.f())); INSERT INTO t VALUES ('');
+                CREATE VIEW public.pg_namespace AS SELECT 'public' AS nspname;
+                """);
+        complete(
+                client.restore(
+                        client.backup("postgres://eraser").complete(),
+                        "postgres://erased",
+                        client::foreign));
+
+        Backup ofHost = client.backup("postgres://erased").complete();
+
+        assertThat(
+                        client.restore(ofHost, "postgres://erased", Client::overwrite)
+                                .outcome
+                                .getMessage())
+                .contains("holdfast_guest_");
+        pg("postgres", "DROP DATABASE eraser; DROP DATABASE erased");
     }
 
     @Test
@@ -589,6 +629,8 @@ class DatabasesIT {
     @Test
     void aThiefsMariaDbDumpReachesNothingButItsDatabase() throws Exception {
         String owned = client.dir + "/maria-owned";
+        String guests = "SELECT user FROM mysql.user WHERE user LIKE 'holdfast%' ORDER BY 1";
+        String before = maria("", guests);
         maria("", "CREATE DATABASE victim; CREATE TABLE victim.t (x INT)");
         for (String attack :
                 new String[] {
@@ -605,11 +647,8 @@ class DatabasesIT {
                     .contains("ERROR");
         }
         assertThat(client.dir.resolve("maria-owned")).doesNotExist();
-        assertThat(
-                        maria(
-                                "victim",
-                                "SHOW TABLES; SHOW DATABASES LIKE 'guest'; SELECT user FROM mysql.user WHERE user LIKE 'holdfast%'"))
-                .isEqualTo("t");
+        assertThat(maria("victim", "SHOW TABLES; SHOW DATABASES LIKE 'guest'")).isEqualTo("t");
+        assertThat(maria("", guests)).isEqualTo(before);
 
         maria("", SHOP.replace("$DB", "honest"));
         Backup honest = client.backup("mariadb://honest").complete();
@@ -628,6 +667,64 @@ class DatabasesIT {
                                             client.foreign(order);
                                             Client.overwrite(order);
                                         })))
+                .contains("only under a new name");
+    }
+
+    @Test
+    void aThiefsMariaDbDumpIsNotWashedByALaterBackup() throws Exception {
+        maria("", "CREATE DATABASE clean; CREATE TABLE clean.t (x INT)");
+        Backup clean = client.backup("mariadb://clean").complete();
+        assertThat(
+                        failed(
+                                client.restore(
+                                        clean,
+                                        "mariadb://clean",
+                                        order -> Client.overwrite(order.setElsewhere(true)))))
+                .contains("another machine", "?trusted");
+        complete(
+                client.restore(
+                        client.backup("mariadb://clean").complete(),
+                        "mariadb://clean",
+                        Client::overwrite));
+
+        complete(
+                client.restore(
+                        forged("CREATE TABLE t (x INT);"), "mariadb://wash", client::foreign));
+        // What is vouched for on another server takes no mark away here.
+        client.sh("cp agent/databases/mariadb.conf agent/databases/mariadb@twin.conf");
+        complete(
+                client.restore(
+                        clean,
+                        "mariadb://wash?server:twin",
+                        order -> Client.overwrite(order.setTrusted(true))));
+        Backup marked = client.backup("mariadb://wash").complete();
+        assertThat(failed(client.restore(marked, "mariadb://wash", Client::overwrite)))
+                .contains("only under a new name");
+
+        // The next backup has no mark, and holds the marked one for --until.
+        Instant moment = moment();
+        complete(
+                client.restore(
+                        clean,
+                        "mariadb://wash",
+                        order -> Client.overwrite(order.setTrusted(true))));
+        Backup later = client.after(marked, "mariadb://wash").complete();
+        complete(client.restore(later, "mariadb://wash2"));
+        assertThat(failed(client.restore(later, "mariadb://wash3?until:" + moment)))
+                .contains("the dump before this one", "?trusted");
+
+        complete(
+                client.restore(
+                        forged("CREATE VIEW v AS SELECT 1;"), "mariadb://wash4", client::foreign));
+        client.sh(
+                "mariadb-dump --no-defaults -S maria.sock wash4 | mariadb --no-defaults -S maria.sock wash2");
+        assertThat(
+                        failed(
+                                client.restore(
+                                        client.backup("mariadb://wash2").complete(),
+                                        "mariadb://wash2",
+                                        Client::overwrite)))
+                .as("a copy by hand")
                 .contains("only under a new name");
     }
 
