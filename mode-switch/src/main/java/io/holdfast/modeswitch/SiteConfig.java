@@ -11,7 +11,7 @@ import java.util.TreeSet;
  *
  * @param site its own site
  * @param self its member id, {@code node#incarnation}
- * @param ownMembers the admitted members of its own site, itself among them: 1 to 3. For the witness:
+ * @param ownMembers the admitted members of its own site, itself among them unless it is a storage node: 1 to 3. For the witness:
  *     those of the local site
  * @param peerMembers the members of the other site, 1 to 3; none while there is one site. For the witness: those of the DR site
  * @param degradeMillis silence of the peer after which SYNC is left, milliseconds
@@ -48,8 +48,8 @@ public record SiteConfig(
         if (site == Site.WITNESS && !profile.witness().equals(self)) {
             throw new FormatException("witness", self, 0, "the profile's, " + profile.witness());
         }
-        if (site != Site.WITNESS && !ownMembers.contains(self)) {
-            throw new FormatException("member", self, 0, "one of " + ownMembers);
+        if (site != Site.WITNESS && peerMembers.contains(self)) {
+            throw new FormatException("member", self, 0, "none of the other site's");
         }
         checkSize(ownMembers);
         if (!peerMembers.isEmpty() || site != Site.LOCAL || profile.isP3()) {
@@ -78,6 +78,11 @@ public record SiteConfig(
                 profile,
                 1,
                 Optional.empty());
+    }
+
+    /** Whether this node stands at a site and is none of its members. */
+    boolean isStorageNode() {
+        return site != Site.WITNESS && !ownMembers.contains(self);
     }
 
     /** Whether this member's own site is being removed, or has been. */

@@ -103,7 +103,7 @@ package io.holdfast.modeswitch;
  *     already</td></tr>
  * </table>
  *
- * <p>How sites come and go: {@link SiteChanges}. Choices beyond the protocol stand in {@code DESIGN.md}, and each clause in {@link Rule}.
+ * <p>How sites come and go: {@link SiteChanges}. What a storage node does: {@link StoragePhase}. Choices beyond the protocol stand in {@code DESIGN.md}, and each clause in {@link Rule}.
  */
 public final class SiteMachine {
     private SiteMachine() {}
@@ -120,7 +120,9 @@ public final class SiteMachine {
     static Decision step(SiteState state, SiteEvent event, Rules rules) {
         Draft d = new Draft(state, rules);
         boolean invented = !d.isMember(speaker(d, event)) && rules.has(Rule.MEMBERS_ALONE);
-        if (invented || (d.role == SiteRole.BOOT && !(event instanceof SiteEvent.Booted))) {
+        if (d.config.isStorageNode()) {
+            StoragePhase.on(d, event);
+        } else if (invented || (d.role == SiteRole.BOOT && !(event instanceof SiteEvent.Booted))) {
             d.ignore(event);
         } else {
             on(d, event);

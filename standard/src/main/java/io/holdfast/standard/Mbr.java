@@ -62,7 +62,8 @@ public record Mbr(
                 }
             }
         }
-        if (copy.getOrDefault(Site.LOCAL, List.of()).isEmpty()) {
+        if (copy.getOrDefault(Site.LOCAL, List.of()).stream()
+                .allMatch(NodeAddress::isStorageNode)) {
             throw new FormatException("MBR", name, 0, "at least one node at the local site");
         }
         if (!PROFILES.contains(profile)) {
@@ -138,8 +139,13 @@ public record Mbr(
         return epoch.site();
     }
 
-    /** The nodes of a site; empty when it has none. */
+    /** The members of a site, who are its quorum; empty when it has none. */
     public List<NodeAddress> nodes(Site site) {
+        return allNodes(site).stream().filter(node -> !node.isStorageNode()).toList();
+    }
+
+    /** The members of a site, and its storage nodes. */
+    public List<NodeAddress> allNodes(Site site) {
         return sites.getOrDefault(site, List.of());
     }
 

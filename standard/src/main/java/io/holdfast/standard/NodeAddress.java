@@ -41,6 +41,16 @@ public record NodeAddress(
         }
     }
 
+    /** A node that has a store and no other role, at the same ports as this one. */
+    public NodeAddress storageBeside(String newId, String newHost) {
+        return new NodeAddress(newId, newHost, restPort, raftPort, sitePort, Set.of("storage"));
+    }
+
+    /** Whether it has a store and no other role: it follows the record, and no quorum counts it. */
+    public boolean isStorageNode() {
+        return roles.size() == 1 && roles.contains("storage");
+    }
+
     /** Where Raft listens. */
     public Endpoint raft() {
         return Endpoint.of(host, raftPort);

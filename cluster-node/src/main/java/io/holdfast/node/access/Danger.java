@@ -92,6 +92,7 @@ record Danger(String what, List<String> harm, List<String> details, String reaso
                                     a.reason()));
             case SiteApi.SiteChange c
                     when c.hosts().isEmpty()
+                            && c.node() == null
                             && RecordView.in(state).mbr().has(Site.ofWord(c.site())) ->
                     Optional.of(removal(Site.ofWord(c.site())));
             case Requests.ChooseAckPolicy p

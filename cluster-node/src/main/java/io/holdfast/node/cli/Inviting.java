@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import java.util.Comparator;
 import io.holdfast.agent.join.AgentJoin;
 import io.holdfast.agent.join.Token;
 import io.holdfast.agent.pki.CertificateAuthority;
@@ -242,7 +243,7 @@ final class Inviting {
     }
 
     /**
-     * Invites a node that the MBR lists. Its storage's port and device are those of the record.
+     * Invites a node that the MBR lists. Its storage's port and device are those of the record: for a storage node, those of its site.
      *
      * @param issuer the same as {@code members}, sealed
      * @param first whether it has never run
@@ -256,10 +257,12 @@ final class Inviting {
             boolean first) {
         String subject = PeerIdentity.NODE + "/" + id;
         Token token = token(PeerIdentity.NODE, subject);
+        List<String> hosts = new ArrayList<>(List.of(host));
+        cluster.context().nodes(site).forEach(node -> hosts.add(node.rest().host()));
         Endpoint media =
                 storages().entrySet().stream()
-                        .filter(s -> s.getKey().host().equals(host))
-                        .findFirst()
+                        .filter(s -> hosts.contains(s.getKey().host()))
+                        .min(Comparator.comparing(s -> !s.getKey().host().equals(host)))
                         .map(s -> Endpoint.of(s.getValue(), s.getKey().requirePort()))
                         .orElse(Endpoint.of(host, ClientCommand.AGENT_PORT));
         Invitation invitation =

@@ -22,10 +22,13 @@ import picocli.CommandLine.Parameters;
 /** Nodes: which there are, and who of them is trusted. */
 @Command(
         name = "node",
-        description = "Nodes: list them, refuse a stolen one, and enrol it anew.",
+        description =
+                "Nodes: list them, add or remove a storage node, refuse a stolen one, and enrol it anew.",
         subcommands = {
             NodeCommand.Listing.class,
             NodeCommand.Show.class,
+            StorageNodeCommands.Add.class,
+            StorageNodeCommands.Remove.class,
             NodeCommand.Revoke.class,
             NodeCommand.Enrol.class
         },

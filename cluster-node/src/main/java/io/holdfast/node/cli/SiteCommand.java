@@ -1,5 +1,7 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.api.StatusView;
+import java.util.stream.Stream;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.holdfast.agent.join.Newcomer;
 import io.holdfast.agent.join.Token;
@@ -42,9 +44,8 @@ import picocli.CommandLine.Parameters;
         subcommands = {SiteCommand.Add.class, SiteCommand.Remove.class, SiteCommand.Abandon.class},
         footer = {"", "Example: holdfast site add dr --host backup2.dr.example"})
 final class SiteCommand {
-    private static Saved<Mbr> change(ClusterClient cluster, Site site, List<String> hosts) {
-        Saved<String> saved =
-                cluster.write(api -> api.changeSite(new SiteApi.SiteChange(site.word(), hosts)));
+    static Saved<Mbr> change(ClusterClient cluster, SiteApi.SiteChange change) {
+        Saved<String> saved = cluster.write(api -> api.changeSite(change));
         Mbr mbr = MbrFormat.fromJson(Json.parse(saved.result()));
         cluster.learn(SitesView.of(mbr));
         return saved.with(mbr);
@@ -86,7 +87,7 @@ final class SiteCommand {
         private record Added(@JsonUnwrapped SitesView sites, List<JoinLine> join) {}
 
         /** Joins here in the node's place. @return its {@code node.yml} */
-        private static Path write(Path dir, String node, JoinLine line, Output output)
+        static Path write(Path dir, String node, JoinLine line, Output output)
                 throws IOException, ConfigException {
             Path home = ClusterFiles.node(dir, node);
             if (Files.exists(home)) {
@@ -123,7 +124,7 @@ final class SiteCommand {
             CertificateAuthority issuer = members.open(dir);
             Keepsakes sealed = members.sealed(dir);
             Inviting inviting = new Inviting(cluster, validity);
-            Saved<Mbr> saved = change(cluster, added, names);
+            Saved<Mbr> saved = change(cluster, new SiteApi.SiteChange(added.word(), names));
             StringBuilder text = new StringBuilder("Site " + added.word() + " is added. ");
             text.append(folder ? "Bring each folder to its machine, and start it there:\n" : "");
             List<JoinLine> lines = new ArrayList<>();
@@ -176,12 +177,20 @@ final class SiteCommand {
                                 : "Without site dr every backup is UNPROTECTED; of a lost one, what it alone kept ends.",
                         output);
             }
-            Saved<Mbr> saved = change(cluster, removed, List.of());
+            List<String> listed =
+                    cluster.read(api -> api.status()).members().stream()
+                            .filter(member -> member.site().equals(removed.word()))
+                            .map(StatusView.Member::node)
+                            .toList();
+            Saved<Mbr> saved = change(cluster, new SiteApi.SiteChange(removed.word(), List.of()));
             // By the names that they had: after an interruption the MBR lists them no more.
             int count = removed == Site.WITNESS ? 1 : saved.result().nodes(Site.LOCAL).size();
             List<String> nodes =
-                    IntStream.rangeClosed(1, count)
-                            .mapToObj(n -> ClusterPlan.nodeId(removed, n))
+                    Stream.concat(
+                                    IntStream.rangeClosed(1, count)
+                                            .mapToObj(n -> ClusterPlan.nodeId(removed, n)),
+                                    listed.stream())
+                            .distinct()
                             .toList();
             Revoking.revoke(
                     cluster,

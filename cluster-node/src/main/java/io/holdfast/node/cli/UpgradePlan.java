@@ -99,7 +99,7 @@ record UpgradePlan(String target, List<Node> nodes, List<String> obstacles, @Nul
         if (runs.compareTo(oldest) < 0) {
             return Optional.of("runs " + runs + ". Upgrade all nodes to " + oldest + " first.");
         }
-        return List.of("ACTIVE", "STANDBY", "WITNESS").contains(member.role())
+        return List.of("ACTIVE", "STANDBY", "WITNESS", "STORAGE").contains(member.role())
                 ? Optional.empty()
                 : Optional.of("is " + member.role() + ". Let it settle: holdfast status");
     }

@@ -42,10 +42,12 @@ public record NodeFolder(Mbr mbr, KeyPair clusterKey, String id, int storagePort
         if (node.roles().contains(NodeConfig.STORAGE)) {
             enrolment.member(
                     PeerIdentity.STORAGE, id, node.host(), home.resolve("storage-identity"));
+        }
+        if (node.roles().contains(NodeConfig.STORAGE) && !node.isStorageNode()) {
             enrolment.member(
                     PeerIdentity.REHEARSAL, id, node.host(), home.resolve("rehearsal-identity"));
         }
-        if (site != Site.WITNESS) {
+        if (site != Site.WITNESS && !node.isStorageNode()) {
             enrolment.issuer(id, home.resolve("issuer"));
         }
         ClusterFiles.write(home.resolve("mbr.json"), MbrFormat.print(mbr, clusterKey.getPrivate()));
@@ -79,10 +81,12 @@ public record NodeFolder(Mbr mbr, KeyPair clusterKey, String id, int storagePort
         boolean storage = node.roles().contains(NodeConfig.STORAGE);
         boolean catalog = node.roles().contains(NodeConfig.CATALOG_SERVER);
         if (storage) {
-            yaml.append("storageIdentity: storage-identity\n")
-                    .append("rehearsalIdentity: rehearsal-identity\n");
+            yaml.append("storageIdentity: storage-identity\n");
         }
-        if (site != Site.WITNESS) {
+        if (storage && !node.isStorageNode()) {
+            yaml.append("rehearsalIdentity: rehearsal-identity\n");
+        }
+        if (site != Site.WITNESS && !node.isStorageNode()) {
             yaml.append("issuer: issuer\n");
         }
         yaml.append("data: data\n");

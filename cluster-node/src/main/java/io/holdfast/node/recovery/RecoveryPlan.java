@@ -86,6 +86,12 @@ record RecoveryPlan(Way way, Optional<SiteDescription> with) {
                     "nobody leads, and node " + other.node() + " is " + other.state(),
                     "Repeat it in a minute. If it stays so, stop that site, and recover from a store.");
         }
+        if (plan.way != Way.JOIN && mbr.node(self).filter(NodeAddress::isStorageNode).isPresent()) {
+            throw refused(
+                    self,
+                    "it is a storage node, and no site is active",
+                    "Recover the first node of a site first.");
+        }
         if (plan.way == Way.ALONE && site == Site.WITNESS) {
             throw refused(
                     self,
@@ -102,6 +108,8 @@ record RecoveryPlan(Way way, Optional<SiteDescription> with) {
         List<SiteDescription> knowing =
                 answers.stream()
                         .filter(d -> d.site() != Site.WITNESS && d.epoch().isPresent())
+                        .filter(d ->
+                                mbr.node(d.node()).filter(NodeAddress::isStorageNode).isEmpty())
                         .toList();
         Optional<SiteDescription> leader =
                 knowing.stream().filter(d -> d.leader() && d.state().equals("ACTIVE")).max(newest);

@@ -147,12 +147,14 @@ class FailoverController {
         return Calls.as(request, api::outlook);
     }
 
-    /** Adds or removes a site. */
+    /** Adds or removes a site, or a storage node. */
     @Post("/sites")
     Saved<String> changeSite(HttpRequest<?> request, @Body SiteApi.SiteChange body) {
         SiteApi.SiteChange complete =
                 new SiteApi.SiteChange(
-                        Calls.required("site", body.site()), Calls.required("hosts", body.hosts()));
+                        Calls.required("site", body.site()),
+                        Calls.required("hosts", body.hosts()),
+                        body.node());
         return Calls.as(request, () -> api.changeSite(complete));
     }
 

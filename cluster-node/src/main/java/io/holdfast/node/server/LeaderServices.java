@@ -587,7 +587,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     @Override
     public boolean isLevel() {
         long index = log.appliedIndex();
-        int nodes = Stream.of(Site.values()).mapToInt(at -> mbr.get().nodes(at).size()).sum();
+        int nodes = Stream.of(Site.values()).mapToInt(at -> mbr.get().allNodes(at).size()).sum();
         // An older node would refuse the move's entry for any piece, also one that is down now.
         return (log.oldNodes().areNone(nodes - 1)
                                 ? log.state().awaitedPieces()

@@ -1,5 +1,6 @@
 package io.holdfast.node.server;
 
+import io.holdfast.standard.FormatException;
 import io.holdfast.agent.FileAccess;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.epoch.UnadmittedException;
@@ -96,6 +97,13 @@ final class NodeFiles {
 
     SiteConfig machineConfig(Mbr mbr) {
         boolean witness = config.site() == Site.WITNESS;
+        if (mbr.siteOf(config.node()).filter(config.site()::equals).isEmpty()) {
+            throw new FormatException(
+                    "node",
+                    config.node(),
+                    0,
+                    "one that the MBR lists at site " + config.site().word());
+        }
         return new SiteConfig(
                 config.site(),
                 config.node(),

@@ -569,7 +569,7 @@ final class NodeServer implements AutoCloseable {
         FourEyes eyes = new FourEyes(config.node(), whole, registrar, revocations, audit, clock);
         NodeApi gated =
                 Audited.around(Gate.before(eyes.api(), log::state, clock), audit, log::state);
-        if (site == Site.WITNESS) {
+        if (site == Site.WITNESS || config.roles().equals(Set.of(NodeConfig.STORAGE))) {
             own(RestServer.start(config, tls, gated, alarms, audit, Portals.NONE));
         } else {
             OpenSessions open = own(new OpenSessions(config, tls, people, clock));

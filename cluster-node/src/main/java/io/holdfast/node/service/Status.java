@@ -269,7 +269,7 @@ public final class Status {
                 site.word(),
                 node.rest().toString(),
                 reachable,
-                role,
+                node.isStorageNode() && role.equals("STANDBY") ? "STORAGE" : role,
                 leader,
                 epoch,
                 applied,

@@ -1,5 +1,6 @@
 package io.holdfast.node.site;
 
+import java.util.function.Predicate;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.modeswitch.Layout;
 import io.holdfast.node.record.ClusterLog;
@@ -43,6 +44,7 @@ public final class Membership {
     public void adopt() {
         UUID lineage = log.lineage();
         Epoch epoch = log.state().epoch();
+        keepStorageNodes(lineage, epoch);
         // The other site has to hear that the witness leaves, so it does not wait for that one.
         boolean leaves =
                 mbr.get().leaving().isPresent()
@@ -54,17 +56,39 @@ public final class Membership {
         for (PeerWatch.Seen peer : watch.all()) {
             Optional<SiteDescription> description = peer.description();
             if (!peer.reachable()
+                    || peer.node().isStorageNode()
                     || description.filter(d -> d.site() != Site.WITNESS).isEmpty()
                     || !log.leads()) {
                 continue;
             }
+            tryToAdopt(lineage, epoch, peer.node(), description.get());
+        }
+    }
+
+    /** Each listens, with a witness or without, for as long as the MBR lists it. */
+    private void keepStorageNodes(UUID lineage, Epoch epoch) {
+        Predicate<Member> stays = m -> m.voter() || mbr.get().node(m.nodeId()).isPresent();
+        if (log.leads() && !raft.members(lineage).stream().allMatch(stays)) {
             try {
-                adopt(lineage, epoch, peer.node(), description.get());
-            } catch (RemoteException e) {
-                LOG.info("Node {} is not adopted yet: {}", peer.node().id(), e.getMessage());
+                raft.changeMembers(lineage, members -> members.stream().filter(stays).toList());
             } catch (IOException e) {
-                LOG.warn("Node {} is not adopted yet: {}", peer.node().id(), e.getMessage());
+                LOG.info("A node that was removed still listens: {}", e.getMessage());
             }
+        }
+        for (PeerWatch.Seen peer : watch.all()) {
+            if (peer.node().isStorageNode() && peer.reachable() && log.leads()) {
+                peer.description().ifPresent(said -> tryToAdopt(lineage, epoch, peer.node(), said));
+            }
+        }
+    }
+
+    private void tryToAdopt(UUID lineage, Epoch epoch, NodeAddress node, SiteDescription said) {
+        try {
+            adopt(lineage, epoch, node, said);
+        } catch (RemoteException e) {
+            LOG.info("Node {} is not adopted yet: {}", node.id(), e.getMessage());
+        } catch (IOException e) {
+            LOG.warn("Node {} is not adopted yet: {}", node.id(), e.getMessage());
         }
     }
 
@@ -76,6 +100,9 @@ public final class Membership {
         boolean belongs =
                 member.isPresent() && member.get().incarnation().equals(description.incarnation());
         Member next = layout(mbr.get(), site, now, node, description);
+        if (belongs && node.isStorageNode() && isReady(description, epoch)) {
+            reopen(node, description, new LineageSpec(lineage, now), epoch);
+        }
         if (!isReady(description, epoch) || belongs && (member.get().voter() || !next.voter())) {
             return;
         }
@@ -116,6 +143,9 @@ public final class Membership {
         List<NodeAddress> nodes = new ArrayList<>();
         boolean stretched = GroupWatch.isStretched(mbr.get(), now);
         for (PeerWatch.Seen peer : watch.all()) {
+            if (peer.node().isStorageNode()) {
+                continue;
+            }
             Optional<SiteDescription> description = peer.description();
             boolean there =
                     description.isPresent()
@@ -190,6 +220,9 @@ public final class Membership {
     /** How a node belongs to a lineage of P2, beside those who do now. */
     public static Member layout(
             Mbr mbr, Site site, List<Member> now, NodeAddress node, SiteDescription description) {
+        if (node.isStorageNode()) {
+            return SiteActions.member(node, description, false, 0);
+        }
         if (description.site() == site) {
             return SiteActions.member(
                     node, description, true, SiteActions.priority(mbr.nodes(site), node.id()));

@@ -191,7 +191,12 @@ public final class PeerWatch implements SitePorts.Sightings {
         return versions;
     }
 
-    /** What is known of the other nodes of a site. */
+    /** What is known of the other nodes of a site, its storage nodes too. */
+    public List<Seen> at(Site which) {
+        return all().stream().filter(s -> mbr.get().allNodes(which).contains(s.node())).toList();
+    }
+
+    /** What is known of the other members of a site. */
     @Override
     public List<Seen> of(Site which) {
         return all().stream().filter(s -> mbr.get().nodes(which).contains(s.node())).toList();

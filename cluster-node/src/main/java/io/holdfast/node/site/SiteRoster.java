@@ -1,5 +1,7 @@
 package io.holdfast.node.site;
 
+import java.util.stream.IntStream;
+import java.util.ArrayList;
 import io.holdfast.modeswitch.SiteChanges;
 import io.holdfast.modeswitch.SiteState;
 import io.holdfast.node.api.ApiException;
@@ -30,7 +32,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Adds and removes sites by the steps of {@link SiteChanges}. Runs on the leader of the active site; blocks. */
+/** Adds and removes sites, and storage nodes, by the steps of {@link SiteChanges}. Runs on the leader of the active site; blocks. */
 public final class SiteRoster {
     private static final Logger LOG = LoggerFactory.getLogger(SiteRoster.class);
 
@@ -52,13 +54,21 @@ public final class SiteRoster {
     /** As {@link SiteApi#changeSite}, for the operator who calls. */
     public String change(SiteApi.SiteChange request) {
         Site site = Site.ofWord(request.site());
+        String operator = Caller.current().map(Caller::id).orElse("operator");
+        String node = request.node();
+        if (node != null) {
+            return MbrFormat.toJson(
+                            request.hosts().isEmpty()
+                                    ? removeStorageNode(site, node, operator)
+                                    : addStorageNode(site, node, request.hosts(), operator))
+                    .print();
+        }
         if (site == Site.LOCAL) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "Site local is neither added nor removed: every cluster has it",
                     "Name dr or witness");
         }
-        String operator = Caller.current().map(Caller::id).orElse("operator");
         return MbrFormat.toJson(
                         request.hosts().isEmpty()
                                 ? remove(site, operator)
@@ -97,6 +107,66 @@ public final class SiteRoster {
                     "To put it elsewhere, first: holdfast site remove " + site.word());
         }
         await(() -> mbr().has(site), site != Site.DR, "Site " + site.word() + " is listed");
+        return mbr();
+    }
+
+    /** Harmless when repeated before the node has joined. */
+    private Mbr addStorageNode(Site site, String id, List<String> hosts, String operator) {
+        Mbr now = mbr();
+        if (site == Site.WITNESS || !now.has(site) || hosts.size() != 1) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "A storage node has one host, at site local, or at dr where there is one",
+                    "See: holdfast node add --help");
+        }
+        NodeAddress node = now.nodes(site).getFirst().storageBeside(id, hosts.getFirst());
+        if (!now.allNodes(site).contains(node) || hasJoined(List.of(node))) {
+            requireFree(now, node);
+            List<NodeAddress> nodes = new ArrayList<>(now.allNodes(site));
+            nodes.add(node);
+            revise(now.withSite(site, nodes), asksOtherSite(), operator, "added node " + id);
+        }
+        await(() -> mbr().node(id).isPresent(), asksOtherSite(), "Node " + id + " is listed");
+        return mbr();
+    }
+
+    private static void requireFree(Mbr now, NodeAddress node) {
+        if (now.leaving().isPresent()) {
+            throw stillLeaves(now);
+        }
+        Optional<NodeAddress> taken = now.node(node.id()).or(() -> now.nodeAt(node.host()));
+        if (taken.isPresent()) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "There is a node " + taken.get().id() + " at " + taken.get().host(),
+                    "Choose another name and another machine; for new keys: holdfast node enrol "
+                            + taken.get().id());
+        }
+        for (Site later : List.of(Site.DR, Site.WITNESS)) {
+            int count = now.has(later) ? 0 : later == Site.DR ? now.nodes(Site.LOCAL).size() : 1;
+            if (IntStream.rangeClosed(1, count)
+                    .anyMatch(n -> ClusterPlan.nodeId(later, n).equals(node.id()))) {
+                throw new ApiException(
+                        ApiException.Kind.USAGE,
+                        "The name " + node.id() + " is kept for site " + later.word(),
+                        "Choose another one, such as l4");
+            }
+        }
+    }
+
+    private Mbr removeStorageNode(Site site, String id, String operator) {
+        Mbr now = mbr();
+        List<NodeAddress> nodes = new ArrayList<>(now.allNodes(site));
+        if (!nodes.removeIf(node -> node.id().equals(id) && node.isStorageNode())) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "Site " + site.word() + " has no storage node " + id,
+                    "Any other node is replaced, not removed: holdfast node enrol " + id);
+        }
+        if (now.leaving().isPresent()) {
+            throw stillLeaves(now);
+        }
+        revise(now.withSite(site, nodes), asksOtherSite(), operator, "removed node " + id);
         return mbr();
     }
 

@@ -1,5 +1,6 @@
 package io.holdfast.node.api;
 
+import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.UUID;
 
@@ -37,7 +38,7 @@ public interface SiteApi {
     Saved<StatusView> ackPolicy(Requests.ChooseAckPolicy request);
 
     /**
-     * Adds DR or the witness, or removes it, and waits until every node that stays has that on disk.
+     * Adds DR, the witness or a storage node, or removes it, and waits until every node that stays has that on disk.
      *
      * @return the fields of the new MBR, as JSON
      */
@@ -49,8 +50,14 @@ public interface SiteApi {
      *
      * @param site {@code dr} or {@code witness}
      * @param hosts of its nodes, to add it; an empty list removes it
+     * @param node a storage node that comes or goes instead, at that site, which may be {@code local} then
      */
-    record SiteChange(String site, List<String> hosts) {}
+    record SiteChange(String site, List<String> hosts, @Nullable String node) {
+        /** Of a whole site. */
+        public SiteChange(String site, List<String> hosts) {
+            this(site, hosts, null);
+        }
+    }
 
     /** What became of a site that returned. */
     @Route("GET /reconcile")

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The nodes of a cluster, as its MBR lists them.
+ * The nodes of a cluster, as its MBR lists them, but for storage nodes: no command is sent to those.
  *
  * @param revision 1 until a site is added or removed
  * @param nodes those of the local site first
@@ -29,9 +29,15 @@ public record SitesView(long revision, List<SiteNode> nodes) {
     public static SitesView of(Mbr mbr) {
         List<SiteNode> all = new ArrayList<>();
         mbr.sites()
-                .forEach((site, nodes) ->
-                        nodes.forEach(n ->
-                                all.add(new SiteNode(n.id(), site.word(), n.rest().toString()))));
+                .keySet()
+                .forEach(site ->
+                        mbr.nodes(site)
+                                .forEach(n ->
+                                        all.add(
+                                                new SiteNode(
+                                                        n.id(),
+                                                        site.word(),
+                                                        n.rest().toString()))));
         return new SitesView(mbr.revision(), all);
     }
 }

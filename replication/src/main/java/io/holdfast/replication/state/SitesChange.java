@@ -1,5 +1,8 @@
 package io.holdfast.replication.state;
 
+import io.holdfast.standard.PoolResource;
+import java.util.TreeSet;
+import java.util.Set;
 import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.replication.state.Reply.Code;
 import io.holdfast.standard.CatalogResource;
@@ -48,7 +51,27 @@ final class SitesChange {
         }
         return all.site
                 .whileDraining("a change of the sites")
+                .or(this::poolNeedsNode)
                 .or(() -> next.leaving().filter(Site.DR::equals).flatMap(_ -> drIsNeeded()));
+    }
+
+    /** A storage node goes only when no pool has it, and no device wishes for it. */
+    private Optional<Reply> poolNeedsNode() {
+        Set<String> needed = new TreeSet<>();
+        for (Resource pool : resources(Resource.Type.POOL)) {
+            PoolResource.of(pool).members().forEach(member -> needed.add(member.node()));
+        }
+        for (Resource device : resources(Resource.Type.DEVICE)) {
+            needed.addAll(List.of(device.info().getOrDefault("storages", "").split(",")));
+        }
+        return needed.stream()
+                .filter(node ->
+                        next.node(node).isEmpty() && old.siteOf(node).filter(next::has).isPresent())
+                .findFirst()
+                .flatMap(node ->
+                        refuse(
+                                "a pool has node " + node,
+                                "Leave it out of its device's storages, and wait until the pool is steady; see: holdfast storage pool"));
     }
 
     private Optional<Reply> drIsNeeded() {
