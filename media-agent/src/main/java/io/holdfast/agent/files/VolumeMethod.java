@@ -46,7 +46,7 @@ public final class VolumeMethod implements Method {
         this.home = home;
     }
 
-    /** The method {@code files}, as an agent makes the class of a package. */
+    /** The method {@code files}, as an agent makes the class of its package. */
     public VolumeMethod(MethodHost host) {
         FilesMethod own =
                 new FilesMethod(

@@ -298,12 +298,12 @@ public final class Listener {
         methods.requireFree(name);
         Method method =
                 switch (one.manifest().code()) {
-                    case Manifest.JavaClass code -> MethodLoader.load(one, code, host);
+                    case Manifest.PartOfAgent code -> MethodLoader.load(one, code, host);
                     case Manifest.Confined code when methods.builtIn(name).isEmpty() ->
                             new ProgramMethod(one, code, host, tls.folder());
                     case Manifest.Confined _, Manifest.WholeAgent _ ->
                             throw new IllegalArgumentException(
-                                    "only a class can take the place of a method that is built in");
+                                    "a method of that name is built in, and comes with the agent");
                 };
         loaded.put(one.sha256(), method);
         return method;

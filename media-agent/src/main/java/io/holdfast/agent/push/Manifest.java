@@ -39,6 +39,9 @@ public record Manifest(
     /** The name of the package that is a whole agent. */
     public static final String AGENT = "agent";
 
+    /** The name of the package that is a part of the agent. */
+    private static final String FILES = "files";
+
     /** As the first word of a program: the agent's own Java runtime. */
     static final String JAVA = "java";
 
@@ -51,20 +54,23 @@ public record Manifest(
     public sealed interface Code {}
 
     /**
-     * A program that speaks the stream contract, in a sandbox.
+     * A program that speaks the stream contract, or a {@link Streaming} class; in a sandbox.
      *
      * @param command a file of the package, or {@code java}; then its first arguments
+     * @param className in the jars of the package; empty for a program
      * @param stream what the stream is called in a data piece
      */
-    public record Confined(List<String> command, String stream, Touches touches, Limits limits)
+    public record Confined(
+            List<String> command, String className, String stream, Touches touches, Limits limits)
             implements Code {}
 
     /**
-     * A class in the jars of the package. It runs inside the agent, and may do all that the agent may.
+     * The class of the package {@code files}. It reads and writes any file as root, so no sandbox could keep the agent's
+     * keys from it: it runs inside the agent.
      *
      * @param agent the release whose classes it was compiled against
      */
-    public record JavaClass(String className, Release agent) implements Code {}
+    public record PartOfAgent(String className, Release agent) implements Code {}
 
     /** A whole agent, which takes the place of the one that runs. */
     public record WholeAgent(List<String> command) implements Code {}
@@ -127,17 +133,20 @@ public record Manifest(
             requireOnly(json, "program");
             return new WholeAgent(command(json.get("program")));
         }
-        if (json.has("class")) {
+        boolean isClass = json.has("class");
+        String className =
+                isClass ? matching(json.get("class"), "[\\w.$]{1,200}", "the name of a class") : "";
+        if (isClass && name.equals(FILES)) {
             requireOnly(json, "class", "agent");
-            return new JavaClass(
-                    matching(json.get("class"), "[\\w.$]{1,200}", "the name of a class"),
-                    version(json.get("agent")));
+            return new PartOfAgent(className, version(json.get("agent")));
         }
-        requireOnly(json, "program", "stream", "parameters", "touches", "limits");
+        requireOnly(
+                json, isClass ? "class" : "program", "stream", "parameters", "touches", "limits");
         JsonView touches =
                 object(json, "touches", "location", "owners", "network", "read", "write");
         return new Confined(
-                command(json.get("program")),
+                isClass ? List.of(JAVA) : command(json.get("program")),
+                className,
                 json.optional("stream")
                         .map(s -> matching(s, "\\w[\\w.-]{0,63}", "a file's name"))
                         .orElse("stream"),
@@ -235,8 +244,8 @@ public record Manifest(
     public String reach() {
         return switch (code) {
             case WholeAgent _ -> "everything: it is the agent";
-            case JavaClass _ -> "everything: it runs inside the agent";
-            case Confined(_, _, Touches touches, _) -> {
+            case PartOfAgent _ -> "everything: it is a part of the agent";
+            case Confined(_, _, _, Touches touches, _) -> {
                 StringJoiner all = new StringJoiner("; ").setEmptyValue("nothing but its stream");
                 if (touches.location()) {
                     all.add("the job's location");

@@ -6,17 +6,12 @@ import io.holdfast.standard.Release;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
- * The class loader of one package. It looks into the package's jars first, so that a package may bring its own libraries,
- * or a newer {@code files}. What a method and its agent hand each other comes from the agent.
+ * The class loader of the package {@code files}, the one method that runs inside the agent. It looks into the package's jars
+ * first. What the method and its agent hand each other comes from the agent.
  */
 final class MethodLoader extends URLClassLoader {
     private static final Pattern SHARED =
@@ -32,19 +27,16 @@ final class MethodLoader extends URLClassLoader {
     }
 
     /** Makes the method of a package. @throws IllegalArgumentException saying why it cannot serve */
-    static Method load(Installed.Unpacked one, Manifest.JavaClass code, MethodHost host) {
+    static Method load(Installed.Unpacked one, Manifest.PartOfAgent code, MethodHost host) {
         Manifest manifest = one.manifest();
         if (code.agent().major() != Release.CURRENT.major()
                 || code.agent().minor() != Release.CURRENT.minor()) {
             throw new IllegalArgumentException(
                     "it is made for agent " + code.agent() + ", and this is " + Release.CURRENT);
         }
-        try (Stream<Path> files = Files.walk(one.folder())) {
-            List<URL> jars = new ArrayList<>();
-            for (Path jar : files.filter(f -> f.toString().endsWith(".jar")).sorted().toList()) {
-                jars.add(jar.toUri().toURL());
-            }
-            MethodLoader loader = new MethodLoader(manifest.title(), jars.toArray(URL[]::new));
+        try {
+            MethodLoader loader =
+                    new MethodLoader(manifest.title(), ClassProgram.jars(one.folder()));
             Class<? extends Method> type =
                     loader.loadClass(code.className()).asSubclass(Method.class);
             if (!loader.equals(type.getClassLoader())) {

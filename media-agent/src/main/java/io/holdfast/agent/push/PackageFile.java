@@ -125,7 +125,7 @@ public final class PackageFile implements AutoCloseable {
                 switch (manifest.code()) {
                     case Manifest.Confined program -> program.command().getFirst();
                     case Manifest.WholeAgent agent -> agent.command().getFirst();
-                    case Manifest.JavaClass _ -> Manifest.JAVA;
+                    case Manifest.PartOfAgent _ -> Manifest.JAVA;
                 };
         if (!first.equals(Manifest.JAVA) && !files.contains(first)) {
             throw bad("its program " + first + " is not among its files");

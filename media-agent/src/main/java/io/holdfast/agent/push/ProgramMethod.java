@@ -26,7 +26,8 @@ import java.util.stream.Stream;
 
 /**
  * The method of a package whose program speaks the stream contract. {@code PROGRAM backup LOCATION PARAMETERS} writes a
- * stream, {@code PROGRAM restore LOCATION PARAMETERS} reads it again; both run in a {@link Sandbox}. Thread-safe.
+ * stream, {@code PROGRAM restore LOCATION PARAMETERS} reads it again; both run in a {@link Sandbox}. The program of a
+ * class is {@link ClassProgram}. Thread-safe.
  */
 final class ProgramMethod implements StreamMethod {
     /** What any program needs to start, and to know users, times and hosts. None of it is a secret. */
@@ -276,6 +277,17 @@ final class ProgramMethod implements StreamMethod {
                             "-XX:-UsePerfData",
                             "-Xlog:disable",
                             "-Djava.io.tmpdir=" + temp));
+        }
+        if (!code.className().isEmpty()) {
+            String classes = Sandbox.place(ClassProgram.class);
+            read.add(classes);
+            command.addAll(
+                    List.of(
+                            "-XX:+DisplayVMOutputToStderr",
+                            "-cp",
+                            classes,
+                            ClassProgram.class.getName(),
+                            code.className()));
         }
         command.addAll(arguments);
         return new Sandbox(

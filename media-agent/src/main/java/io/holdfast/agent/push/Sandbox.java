@@ -77,7 +77,8 @@ record Sandbox(
                 Base64.getEncoder().encodeToString(json.print().getBytes(UTF_8)));
     }
 
-    private static String place(Class<?> type) {
+    /** The jar or folder of a class of the agent. */
+    static String place(Class<?> type) {
         return Path.of(
                         URI.create(
                                 type.getProtectionDomain()

@@ -118,8 +118,8 @@ class PackageFileTest {
         assertThatThrownBy(() -> Manifest.parse(good.replace("\"tar-method\"", "\"/bin/tar\"")))
                 .hasMessageContaining("a file of the package");
         assertThatThrownBy(() -> Manifest.parse(good.replace("\"stream\"", "\"class\"")))
-                .as("a class cannot be confined")
-                .hasMessageContaining("touches");
+                .as("a class, or a program")
+                .hasMessageContaining("[program]");
     }
 
     @Test

@@ -3,6 +3,9 @@ package io.holdfast.agent.push;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.InputStream;
+import java.net.Socket;
+import java.util.concurrent.Callable;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.AgentFixture;
 import io.holdfast.agent.TestTree;
@@ -274,6 +277,88 @@ class PushTest {
         static void main(String[] args) {
             System.out.print(String.join(" ", args));
         }
+    }
+
+    @Test
+    void aClassBacksUpAndRestoresInTheSandboxAndNeverGetsTheAgentsKeys() throws Exception {
+        Path folder =
+                folder(
+                        "1.0",
+                        """
+                        "class": "%s", "touches": {"location": true}, "limits": {"memoryMiB": 256},
+                        "parameters": {"backup": ["file:", "port:"]}
+                        """
+                                .formatted(Nosy.class.getName()));
+        jar(folder.resolve("x.jar"), Nosy.class, "PushTest$Nosy");
+        install(pack(folder, acme));
+        Path key = Files.writeString(dir.resolve("machine/agent/a-key"), "secret");
+        String agent = "/proc/" + ProcessHandle.current().pid();
+        JobOrder order =
+                backup(
+                        "x,port:%d,file:%s,file:%s,file:%s,file:%s"
+                                .formatted(
+                                        fixture.storageHost.port(),
+                                        source.resolve("plan"),
+                                        key,
+                                        agent + "/root" + key,
+                                        agent + "/mem"),
+                        source);
+
+        AgentFixture.Run run = fixture.run(order);
+
+        assertThat(run.log.stream().map(LogLine::getMessage).filter(l -> l.startsWith("may ")))
+                .as(run.outcome.getMessage())
+                .containsExactly("may file:" + source.resolve("plan"));
+        Path target = dir.resolve("target");
+        completed(restore(order, run.outcome, "x", target));
+        assertThat(target.resolve("plan")).hasContent("of the first week");
+        assertThat(failure(backup("x", target.resolve("plan")))).contains("Not a directory");
+    }
+
+    /** A vendor's class, which tries what it should not. */
+    public static final class Nosy implements Streaming {
+        public Nosy() {}
+
+        private static void tries(String what, Callable<?> deed) {
+            try {
+                deed.call();
+                System.out.println("may " + what);
+            } catch (Exception | OutOfMemoryError e) {
+                System.out.println("cannot " + what);
+            }
+        }
+
+        @Override
+        public void backup(String location, List<String> parameters, OutputStream stream)
+                throws IOException {
+            for (String one : parameters) {
+                String value = one.substring("file:".length());
+                tries(
+                        one,
+                        () ->
+                                one.startsWith("file:")
+                                        ? Files.newInputStream(Path.of(value))
+                                        : new Socket("127.0.0.1", Integer.parseInt(value)));
+            }
+            tries("write", () -> Files.createFile(Path.of(location, "new")));
+            tries("take memory", () -> new byte[300 << 20]);
+            tries("see the agent", () -> Class.forName("io.holdfast.agent.push.Trust"));
+            Files.copy(Path.of(location, "plan"), stream);
+        }
+
+        @Override
+        public void restore(
+                String location, List<String> parameters, boolean overwrite, InputStream stream)
+                throws IOException {
+            Files.copy(stream, Path.of(location, "plan"));
+        }
+    }
+
+    @Test
+    void noOtherPackageThanFilesGetsIntoTheAgent() {
+        assertThatThrownBy(
+                        () -> pack(folder("1.0", "\"class\": \"a.B\", \"agent\": \"0.2\""), acme))
+                .hasMessageContaining("agent");
     }
 
     @Test
