@@ -2,6 +2,8 @@ package io.holdfast.agent.database;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
 import com.google.common.io.ByteStreams;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
@@ -20,7 +22,6 @@ import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -160,6 +161,7 @@ record Binlogs(MariaDb server, Path folder) {
                                     name.equals(from.group(1))
                                             ? List.of("--start-position=" + from.group(2))
                                             : List.of());
+            Naming naming = new Naming(original, name, monitor);
             // 10.11 chooses events before it renames them. A decoder that does it after finds them
             // in the second turn.
             for (String chosen : List.of(original, copy)) {
@@ -172,40 +174,60 @@ record Binlogs(MariaDb server, Path folder) {
                     guest.client(copy)
                             .run(
                                     monitor,
-                                    MariaDbEvents.inLog(new Lines(statements, Binlogs::played)));
+                                    MariaDbEvents.inLog(new Lines(statements, naming::played)));
                 }
             }
             try (InputStream statements =
                     decoder.and("--base64-output=decode-rows", "-")
                             .output(monitor, logs.open(name))) {
-                warnOfSkipped(statements, original, name, monitor);
+                new Lines(statements, naming::logged).transferTo(OutputStream.nullOutputStream());
             }
         }
     }
 
-    private static String played(String part, boolean begins) {
-        return begins && OF_THE_OLD_LOG.matcher(part).lookingAt() ? "" : part;
-    }
+    /**
+     * Warns of statements of one log that name a database and were not played. The decoder chooses statements by the database
+     * that their session used, and not by what they change.
+     */
+    private static final class Naming {
+        private static final Pattern CHANGES =
+                Pattern.compile("(?i)\\s*(ALTER|CREATE|DROP|RENAME|TRUNCATE)\\b");
 
-    /** The decoder chooses statements by the database that their session used, and not by what they change. */
-    private static void warnOfSkipped(
-            InputStream statements, String database, String file, JobMonitor monitor)
-            throws IOException {
-        Pattern named = MariaDbScript.qualifier(database);
-        Pattern changes = Pattern.compile("(?i)\\s*(ALTER|CREATE|DROP|RENAME|TRUNCATE)\\b");
-        AtomicBoolean told = new AtomicBoolean();
-        Lines.Filter looking =
-                (part, begins) -> {
-                    if (begins
-                            && changes.matcher(part).lookingAt()
-                            && named.matcher(part).find()
-                            && !told.getAndSet(true)) {
-                        monitor.warn(
-                                "%s has statements that name %s and were not played; the first one: %.200s"
-                                        .formatted(file, database, part.strip()));
-                    }
-                    return "";
-                };
-        new Lines(statements, looking).transferTo(OutputStream.nullOutputStream());
+        private final String database;
+        private final String file;
+        private final JobMonitor monitor;
+        private final Pattern named;
+        private final Multiset<Integer> played = ConcurrentHashMultiset.create();
+        private boolean told;
+
+        Naming(String database, String file, JobMonitor monitor) {
+            this.database = database;
+            this.file = file;
+            this.monitor = monitor;
+            this.named = MariaDbScript.qualifier(database);
+        }
+
+        private boolean names(String part, boolean begins) {
+            return begins && CHANGES.matcher(part).lookingAt() && named.matcher(part).find();
+        }
+
+        /** Filters what is played. */
+        String played(String part, boolean begins) {
+            if (names(part, begins)) {
+                played.add(part.hashCode());
+            }
+            return begins && OF_THE_OLD_LOG.matcher(part).lookingAt() ? "" : part;
+        }
+
+        /** Reads the whole log, afterwards. */
+        String logged(String part, boolean begins) {
+            if (!told && names(part, begins) && !played.remove(part.hashCode())) {
+                told = true;
+                monitor.warn(
+                        "%s has statements that name %s and were not played; the first one: %.200s"
+                                .formatted(file, database, part.strip()));
+            }
+            return "";
+        }
     }
 }

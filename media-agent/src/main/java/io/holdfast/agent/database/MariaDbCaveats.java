@@ -8,18 +8,9 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Tells people where a dump or a restored database differs from what they expect. */
+/** Tells people where a restored database differs from what they expect. */
 record MariaDbCaveats(MariaDb server, String database, JobMonitor monitor) {
     private static final int NAMES_IN_A_LINE = 10;
-
-    /** The server writes six digits of a FLOAT. One with a scale, as FLOAT(9,3), comes back as it was. */
-    private static final String FLOATS =
-            """
-            SELECT HEX(CONCAT(table_name, '.', column_name)) FROM information_schema.columns
-            WHERE table_schema = DATABASE() AND data_type = 'float' AND numeric_scale IS NULL
-            AND table_name NOT IN (SELECT table_name FROM information_schema.views WHERE table_schema = DATABASE())
-            ORDER BY table_name, ordinal_position\
-            """;
 
     private static final String EVENTS =
             "SELECT HEX(event_name) FROM information_schema.events WHERE event_schema = DATABASE() ORDER BY event_name";
@@ -33,13 +24,6 @@ record MariaDbCaveats(MariaDb server, String database, JobMonitor monitor) {
               UNION ALL SELECT 'routine', routine_name, routine_definition FROM information_schema.routines WHERE routine_schema = DATABASE()
             ) AS bodies WHERE CONVERT(body USING utf8mb4) REGEXP CONVERT(x'<hex>' USING utf8mb4) ORDER BY kind, name\
             """;
-
-    /** Warns of the columns whose values a dump rounds. Answers that for an outcome, or nothing. */
-    String floats() throws IOException {
-        return warn(
-                "A dump rounds FLOAT values to 6 digits, in: %s. To keep them exact, make the columns DOUBLE, or take physical backups",
-                server.names(monitor, database, FLOATS));
-    }
 
     /** For an outcome, where the events are disabled; nothing if there are none. */
     String disabledEvents() throws IOException {

@@ -7,7 +7,6 @@ import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.Dump;
-import io.holdfast.agent.stream.Program;
 import io.holdfast.agent.stream.Stored;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.agent.wire.Errors;
@@ -39,6 +38,9 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             SELECT HEX(table_name) FROM information_schema.tables t JOIN information_schema.engines e ON t.engine = e.engine
             WHERE table_schema = DATABASE() AND e.transactions <> 'YES' LIMIT 1\
             """;
+
+    private static final String ANY_FLOAT =
+            "SELECT 1 FROM information_schema.columns WHERE table_schema = DATABASE() AND data_type = 'float' LIMIT 1";
 
     @Override
     public Parameters sourceParameters() {
@@ -112,17 +114,6 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         JobMonitor monitor = dump.monitor();
         dump.note("name", database);
         dump.note("collation", server.sql(monitor, database, "SELECT @@collation_database"));
-        var _ = new MariaDbCaveats(server, database, monitor).floats();
-        Program dumper =
-                server.dumper()
-                        .and(
-                                "--routines",
-                                "--events",
-                                "--triggers",
-                                "--hex-blob",
-                                "--skip-extended-insert",
-                                "--skip-add-locks",
-                                "--no-autocommit");
         Optional<Binlogs> logs = Binlogs.of(server, monitor);
         List<String> unsafe = server.names(monitor, database, WITHOUT_TRANSACTIONS);
         if (!unsafe.isEmpty()) {
@@ -132,24 +123,47 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                             + unsafe.getFirst()
                             + " has no transactions");
         }
-        dumper = dumper.and(unsafe.isEmpty() ? "--single-transaction" : "--lock-tables");
-        if (logs.isEmpty()) {
-            dump.add(DUMP, dumper.and("--", database));
-            return;
-        }
         String position;
         try (InputStream in =
-                new BufferedInputStream(dump.open(dumper.and("--master-data=2", "--", database)))) {
+                new BufferedInputStream(
+                        statements(server, database, !unsafe.isEmpty(), logs.isPresent(), dump))) {
             in.mark(HEAD_BYTES);
-            position = logs.get().position(in.readNBytes(HEAD_BYTES));
+            position = logs.isEmpty() ? "" : logs.get().position(in.readNBytes(HEAD_BYTES));
             in.reset();
             dump.add(DUMP, in);
+        }
+        if (logs.isEmpty()) {
+            return;
         }
         Logs.add(
                 dump,
                 position,
                 () -> server.sql(monitor, "", "SELECT UNIX_TIMESTAMP()"),
                 logs.get()::add);
+    }
+
+    private static InputStream statements(
+            MariaDb server, String database, boolean locks, boolean hasLogs, Dump dump)
+            throws IOException {
+        if (!server.sql(dump.monitor(), database, ANY_FLOAT).isEmpty()) {
+            List<MariaDbTable> tables = MariaDbTable.of(server, database, dump.monitor());
+            if (tables.stream().anyMatch(MariaDbTable::hasFloats)) {
+                return MariaDbRows.open(server, database, tables, locks, dump);
+            }
+        }
+        return dump.open(
+                server.dumper()
+                        .and(
+                                "--routines",
+                                "--events",
+                                "--triggers",
+                                "--hex-blob",
+                                "--skip-extended-insert",
+                                "--skip-add-locks",
+                                "--no-autocommit",
+                                locks ? "--lock-tables" : "--single-transaction")
+                        .and(hasLogs ? List.of("--master-data=2") : List.of())
+                        .and("--", database));
     }
 
     private static String load(Guests guests, Optional<Instant> until, Stored stored)
@@ -209,7 +223,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                         lasting -> server.lockOut(guest, lasting));
                 guest.client(fresh).run(monitor, script);
                 server.lockOut(guest, monitor);
-                String more = caveats.disabledEvents() + caveats.floats();
+                String more = caveats.disabledEvents();
                 restoring.done();
                 return told
                         + ". It counts as another client's, so its views and routines run as "
@@ -223,9 +237,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                 Binlogs.play(server, guest, base, original, fresh, until.get());
                 server.sql(monitor, "", "DROP USER " + guest.account());
             }
-            String more =
-                    (renamed ? caveats.disabledEvents() + caveats.codeThatNames(original) : "")
-                            + caveats.floats();
+            String more = renamed ? caveats.disabledEvents() + caveats.codeThatNames(original) : "";
             if (!exists) {
                 create(server, database, collation, restoring);
             }

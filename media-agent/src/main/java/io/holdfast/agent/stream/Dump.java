@@ -96,8 +96,12 @@ public final class Dump {
 
     /** What a program writes, for who reads it on its way into {@link #add}. Closing it ends the program. */
     public InputStream open(Program program) throws IOException {
-        return program.silentFor(context.silence())
-                .output(monitor(), InputStream.nullInputStream());
+        return open(program, InputStream.nullInputStream());
+    }
+
+    /** The same of a program that has an input. */
+    public InputStream open(Program program, InputStream input) throws IOException {
+        return program.silentFor(context.silence()).output(monitor(), input);
     }
 
     /**

@@ -470,28 +470,107 @@ class DatabasesIT {
     }
 
     @Test
-    void roundedFloatsAreNamedByBackupAndRestore() throws Exception {
+    void floatsAndAllBesideThemComeBackBitForBit() throws Exception {
+        maria("", SHOP.replace("$DB", "fl"));
+        maria(
+                "fl",
+                """
+                SET NAMES utf8mb4; SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO';
+                CREATE TABLE f (f FLOAT, scaled FLOAT(12,3), d DOUBLE); CREATE VIEW v AS SELECT f FROM f;
+                INSERT INTO f VALUES (1234567.875, 1234567.875, 1234567.875), (3.4028234e38, 0, 1e308), (1.4e-45, NULL, 5e-324), (-0e0, 1, -0e0), (NULL, 2, 3);
+                INSERT INTO f SELECT (RAND(1) - 0.5) * POW(10, seq % 70 - 35.0), RAND(2), RAND(3) FROM seq_1_to_20000;
+                CREATE TABLE `all ``kinds`` é` (id INT AUTO_INCREMENT PRIMARY KEY, t TEXT, l VARCHAR(300) CHARACTER SET latin1, b LONGBLOB, fixed BINARY(3),
+                  bits BIT(64), e ENUM('2', '1', 'NULL'), s SET('a', 'b'), n DECIMAL(40,20), y YEAR, at TIMESTAMP(6) NULL, day DATE, span TIME(3),
+                  j JSON, g GEOMETRY, u UUID, ip INET6, big BIGINT UNSIGNED);
+                SELECT GROUP_CONCAT(CHAR(seq) ORDER BY seq SEPARATOR '') INTO @bytes FROM seq_0_to_255;
+                INSERT INTO `all ``kinds`` é` VALUES (0, CONCAT(CONVERT(LEFT(@bytes, 128) USING utf8mb4), '😀\\r\\n\\\\'), @bytes, REPEAT(@bytes, 2000), 'a',
+                  ~0, '1', 'a,b', 12345678901234567890.12345678901234567891, 0, '2026-03-29 02:30:00.123456', '0000-00-00', '-838:59:58.5',
+                  '{"a": "\\\\""}', ST_GeomFromText('POINT(1.5 9)', 4326), UUID(), '::1', ~0);
+                INSERT INTO `all ``kinds`` é` (t, l, b, e, bits) VALUES ('NULL', '', '', 'NULL', 9), (NULL, NULL, 'NULL', NULL, NULL);
+                CREATE TABLE made (x FLOAT, hidden INT INVISIBLE, twice DOUBLE AS (2 * x) STORED); INSERT INTO made (x, hidden) VALUES (16777215, 7);
+                CREATE TABLE dated (x FLOAT, a TIMESTAMP(6) AS ROW START, z TIMESTAMP(6) AS ROW END, PERIOD FOR SYSTEM_TIME (a, z)) WITH SYSTEM VERSIONING;
+                INSERT INTO dated (x) VALUES (16777215); UPDATE dated SET x = 16777213;
+                CREATE TABLE nothing (x FLOAT);
+                """);
+        String all =
+                """
+                SET NAMES utf8mb4; SELECT SUM(CRC32(CONCAT_WS(' ', f * 1e0, scaled * 1e0, d))), COUNT(*) FROM f; SELECT x * 1e0, hidden, twice FROM made;
+                SELECT x * 1e0, a, z FROM dated FOR SYSTEM_TIME ALL ORDER BY a; SELECT row_start, row_end FROM kept FOR SYSTEM_TIME ALL ORDER BY 1;
+                SELECT id, HEX(t), HEX(l), MD5(b), HEX(fixed), HEX(bits), e + 0, s, n, y, at, day, span, j, HEX(g), u, ip, big FROM `all ``kinds`` é`;
+                """;
+        String was = maria("fl", all) + whole("fl");
+        assertThat(was).contains("16777215");
+
+        Backup backup = client.backup("mariadb://fl").complete();
+        complete(client.restore(backup, "mariadb://fl2"));
+        complete(client.restore(backup, "mariadb://fl3", client::foreign));
+        maria("fl", "CREATE TABLE unsafe ENGINE = MyISAM SELECT f FROM f LIMIT 1");
+        complete(client.restore(client.backup("mysql://fl").complete(), "mysql://fl4"));
+
+        for (String copy : List.of("fl2", "fl3", "fl4")) {
+            assertThat(maria(copy, all) + whole(copy)).as(copy).isEqualTo(was);
+            assertThat(
+                            maria(
+                                    copy,
+                                    "INSERT INTO t () VALUES (); SELECT count(*), max(id) > 2 FROM seen"))
+                    .isEqualTo("3\t1");
+        }
+        assertThat(maria("fl4", "SELECT f * 1e0 FROM unsafe")).isEqualTo("1234567.875");
+    }
+
+    @Test
+    void aDumpWithFloatsIsOfOneMomentAndItsLogsFindTheirRows() throws Exception {
         maria(
                 "",
                 """
-                CREATE DATABASE fl; USE fl; CREATE TABLE t (f FLOAT, scaled FLOAT(12,3), d DOUBLE); CREATE VIEW v AS SELECT f FROM t;
-                INSERT INTO t VALUES (1234567.875, 1234567.875, 1234567.875);
+                CREATE DATABASE moves; USE moves; CREATE TABLE a (i INT PRIMARY KEY, money FLOAT) SELECT seq AS i, 100 AS money FROM seq_1_to_50000;
+                CREATE TABLE z (money FLOAT); INSERT INTO z VALUES (1234567);
                 """);
-        Backup backup = client.backup("mariadb://fl");
-        AgentFixture.Run restore = client.restore(backup, "mariadb://fl2");
-        for (AgentFixture.Run run : List.of(backup.run(), restore)) {
-            assertThat(run.logOf(LogLine.Level.WARNING))
-                    .singleElement()
-                    .asString()
-                    .contains("in: t.f. ", "DOUBLE");
+        Backup first;
+        try (var _ =
+                client.meanwhile(
+                        "mariadb --no-defaults -S maria.sock moves -e 'BEGIN; UPDATE a SET money = money - 1 WHERE i = 7; UPDATE z SET money = money + 1; COMMIT'")) {
+            first = client.backup("mariadb://moves").complete();
         }
-        assertThat(restore.outcome.getMessage()).contains("is restored", "t.f");
-        assertThat(maria("fl2", "SELECT f = d, scaled = d, d FROM t"))
-                .isEqualTo("0\t1\t1234567.875");
+        String sums = "SELECT (SELECT sum(money) FROM a) + money, money * 1e0 FROM z";
+        String was = maria("moves", sums);
+        Instant moment = moment();
+        maria("moves", "DELETE FROM z");
+        Backup second = client.after(first, "mariadb://moves").complete();
 
-        maria("fl", "ALTER TABLE t MODIFY f DOUBLE");
-        complete(client.restore(client.backup("mariadb://fl").complete(), "mariadb://fl3"));
-        assertThat(maria("fl3", "SELECT f FROM t")).isEqualTo("1234567.875");
+        complete(client.restore(first, "mariadb://moves2"));
+        assertThat(maria("moves2", sums)).startsWith("6234567\t");
+        complete(client.restore(second, "mariadb://moves3?until:" + moment));
+        assertThat(maria("moves3", sums)).isEqualTo(was);
+    }
+
+    @Test
+    void aTableThatBreaksOffFailsADumpWithFloats() throws Exception {
+        maria(
+                "",
+                "CREATE DATABASE cut; CREATE TABLE cut.t (x FLOAT) SELECT seq AS x FROM mysql.seq_1_to_5000");
+        client.program(
+                "cutting/mariadb",
+                "sed 's/FROM `t`;/FROM `t` WHERE EXP(x * 0.2) > 0;/' | /usr/bin/mariadb \"$@\"");
+        client.sh(
+                "(cat agent/databases/mariadb.conf; echo programs = $PWD/cutting) > agent/databases/mariadb@cutting.conf");
+
+        assertThat(failed(client.backup("mariadb://cut?server:cutting").run()))
+                .containsAnyOf("out of range", "not given all rows");
+    }
+
+    @Test
+    void aStatementThatWasPlayedIsNotWarnedOf() throws Exception {
+        maria("", "CREATE DATABASE quiet; CREATE TABLE quiet.t (x INT)");
+        Backup first = client.backup("mariadb://quiet").complete();
+        maria("quiet", "CREATE PROCEDURE p() DELETE FROM quiet.t");
+        Instant moment = moment();
+        maria("", "DROP TABLE quiet.t");
+        Backup second = client.after(first, "mariadb://quiet").complete();
+
+        complete(client.restore(second, "mariadb://quiet?until:" + moment, Client::overwrite));
+
+        assertThat(maria("quiet", "CALL p(); SHOW TABLES")).isEqualTo("t");
     }
 
     @Test

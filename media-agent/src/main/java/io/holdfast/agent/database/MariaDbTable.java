@@ -1,0 +1,147 @@
+package io.holdfast.agent.database;
+
+import static io.holdfast.agent.database.MariaDb.quoted;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * A table whose rows belong into a dump.
+ *
+ * @param columns those that a row is made of: no generated ones
+ * @param isPlain whether these are the very columns that an {@code INSERT} without names expects
+ * @param hasHistory whether its old rows are dumped, too
+ */
+record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean hasHistory) {
+    /** The rows of these engines are another table's, and the dump program leaves them out, too. */
+    private static final Set<String> FOREIGN =
+            Set.of("MRG_MYISAM", "MRG_ISAM", "FEDERATED", "CONNECT", "OQGRAPH", "SPIDER", "VP");
+
+    private static final String TABLES =
+            """
+            SELECT HEX(table_name), HEX(table_type), HEX(COALESCE(engine, '')) FROM information_schema.tables
+            WHERE table_schema = DATABASE() AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY 1\
+            """;
+
+    private static final String COLUMNS =
+            """
+            SELECT HEX(table_name), HEX(column_name), HEX(data_type), HEX(CONCAT(numeric_scale IS NULL)), HEX(extra),
+              HEX(COALESCE(generation_expression, ''))
+            FROM information_schema.columns WHERE table_schema = DATABASE() ORDER BY 1, ordinal_position\
+            """;
+
+    private static final Pattern BYTES =
+            Pattern.compile(".*(binary|blob|geom.*|point|linestring|polygon|vector)");
+
+    /** How a value travels. */
+    enum Kind {
+        TEXT,
+        BYTES,
+        /** As a number: a text would be taken for its bytes. */
+        BITS,
+        /** As a DOUBLE, which holds it exactly. The server writes six digits of a FLOAT that has no scale. */
+        FLOAT
+    }
+
+    record Column(String name, Kind kind) {
+        /** Two fields: the client writes NULL as it writes the text 'NULL'. */
+        private String selected() {
+            String how = kind == Kind.FLOAT ? " * 1e0" : kind == Kind.BITS ? " + 0" : "";
+            return quoted(name) + " IS NULL, " + quoted(name) + how;
+        }
+    }
+
+    /** All of a database. */
+    static List<MariaDbTable> of(MariaDb server, String database, JobMonitor monitor)
+            throws IOException {
+        boolean takesHistory =
+                !server.sql(monitor, "", "SHOW VARIABLES LIKE 'system_versioning_insert_history'")
+                        .isEmpty();
+        Map<String, List<List<String>>> columns = new LinkedHashMap<>();
+        for (List<String> column : server.rows(monitor, database, COLUMNS)) {
+            columns.computeIfAbsent(column.getFirst(), _ -> new ArrayList<>()).add(column);
+        }
+        List<MariaDbTable> tables = new ArrayList<>();
+        for (List<String> table : server.rows(monitor, database, TABLES)) {
+            if (!FOREIGN.contains(table.get(2).toUpperCase(Locale.ROOT))) {
+                tables.add(
+                        of(
+                                table.getFirst(),
+                                columns.getOrDefault(table.getFirst(), List.of()),
+                                takesHistory && table.get(1).equals("SYSTEM VERSIONED")));
+            }
+        }
+        return tables;
+    }
+
+    private static MariaDbTable of(String name, List<List<String>> described, boolean hasHistory)
+            throws JobFailed {
+        List<Column> columns = new ArrayList<>();
+        boolean plain = !hasHistory;
+        boolean namesPeriod = false;
+        for (List<String> column : described) {
+            String type = column.get(2);
+            boolean generated = !column.get(5).isEmpty();
+            boolean period = hasHistory && column.get(5).matches("ROW (START|END)");
+            if (period && !type.equals("timestamp")) {
+                throw new JobFailed(
+                        "Table "
+                                + name
+                                + " keeps its history by transactions, which no dump can hold");
+            }
+            namesPeriod |= period;
+            plain &= !generated && !column.get(4).contains("INVISIBLE");
+            if (period || !generated) {
+                columns.add(new Column(column.get(1), kind(type, column.get(3).equals("1"))));
+            }
+        }
+        if (hasHistory && !namesPeriod) {
+            columns.addAll(
+                    List.of(new Column("row_start", Kind.TEXT), new Column("row_end", Kind.TEXT)));
+        }
+        return new MariaDbTable(name, columns, plain, hasHistory);
+    }
+
+    private static Kind kind(String type, boolean hasNoScale) {
+        return switch (type) {
+            case "float" -> hasNoScale ? Kind.FLOAT : Kind.TEXT;
+            case "bit" -> Kind.BITS;
+            default -> BYTES.matcher(type).matches() ? Kind.BYTES : Kind.TEXT;
+        };
+    }
+
+    /** Whether the dump program would round some of its values. */
+    boolean hasFloats() {
+        return columns.stream().anyMatch(column -> column.kind() == Kind.FLOAT);
+    }
+
+    /** Asks for its rows, each behind a first field. */
+    String select(String first) {
+        return "SELECT '%s'%s FROM %s%s"
+                .formatted(
+                        first,
+                        columns.stream()
+                                .map(c -> ", " + c.selected())
+                                .collect(Collectors.joining()),
+                        quoted(name),
+                        hasHistory ? " FOR SYSTEM_TIME ALL" : "");
+    }
+
+    /** What stands before the values of a row. */
+    String insert() {
+        String names =
+                columns.stream()
+                        .map(c -> quoted(c.name()))
+                        .collect(Collectors.joining(", ", " (", ")"));
+        return "INSERT INTO " + quoted(name) + (isPlain ? "" : names) + " VALUES (";
+    }
+}
