@@ -164,13 +164,14 @@ record Danger(String what, List<String> harm, List<String> details, String reaso
         for (GroupRestoreApi.GroupRule rule : terms.rules()) {
             GroupRestoreApi.ReferenceBackup reference = terms.references().get(rule.reference());
             details.add(
-                    "%s '%s': as %s was at %s, piece %s"
+                    "%s '%s': as %s was at %s, piece %s%s"
                             .formatted(
                                     rule.pattern() ? "tags like" : "tag",
                                     rule.tag(),
                                     reference.client(),
                                     reference.backupTime(),
-                                    reference.piece()));
+                                    reference.piece(),
+                                    reference.revoked() ? "; that device was revoked since" : ""));
         }
         return new Danger(
                 "restore the settings of group "

@@ -1,7 +1,7 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.GroupOrders;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.Reference;
@@ -115,7 +115,6 @@ final class GroupRestoreCommand extends ApiCommand {
         List<Resource> models = devices(clients, from, TagRule.MOST_REFERENCES);
         List<Resource> devices = devices(clients, to, GroupPlan.MOST_DEVICES);
         List<PieceView> pieces = models.stream().map(model -> newest(cluster, model)).toList();
-        requireUnrevoked(cluster, pieces, output);
         List<TagRule> rules =
                 rules(
                         models.stream().map(Resource::name).toList(),
@@ -152,11 +151,18 @@ final class GroupRestoreCommand extends ApiCommand {
                         from,
                         to,
                         pieces.stream().map(PieceView::piece).toList(),
+                        at != null,
                         rules.stream().map(GroupRule::of).toList(),
                         retrySeconds,
                         order,
                         dryRun ? List.of() : keys(maker, devices, output));
-        var _ = cluster.write(api -> api.prepareGroupRestore(plan));
+        cluster.write(api -> api.prepareGroupRestore(plan)).result().references().stream()
+                .filter(ReferenceBackup::revoked)
+                .forEach(one ->
+                        output.note(
+                                "! Reference device "
+                                        + one.client()
+                                        + " was revoked after this backup."));
         Saved<GroupRestore> started =
                 cluster.write(api -> api.startGroupRestore(new GroupStart(id, reason)));
         output.note(
@@ -223,32 +229,6 @@ final class GroupRestoreCommand extends ApiCommand {
                         ? "Back it up: holdfast backup " + model
                         : "Name a later time, or leave out --at. See its backups: holdfast pieces --client "
                                 + model);
-    }
-
-    /** A thief of one reference would set all devices of its kind. Who names a time has chosen the backup. */
-    private void requireUnrevoked(ClusterClient cluster, List<PieceView> pieces, Output output) {
-        var revocations = Revoking.known(cluster);
-        for (PieceView piece : pieces) {
-            if (revocations
-                    .until(PeerIdentity.AGENT + "/" + piece.client())
-                    .filter(until ->
-                            until.getEpochSecond() >= piece.backupTime().micros() / 1_000_000)
-                    .isEmpty()) {
-                continue;
-            }
-            String what =
-                    "Reference device "
-                            + piece.clientName()
-                            + " was revoked after its backup of "
-                            + Text.time(piece.backupTime());
-            if (at == null) {
-                throw new Problem(
-                        ExitCode.REFUSED,
-                        what + "; nothing was started.",
-                        "Name a time before it was stolen with --at, or enrol it and back it up again.");
-            }
-            output.note("! " + what + ".");
-        }
     }
 
     private static String tag(PieceView piece) {

@@ -1,5 +1,8 @@
 package io.holdfast.node.jobs;
 
+import io.holdfast.standard.RevocationResource;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
 import io.holdfast.node.api.GroupRestoreApi.DeviceResult;
@@ -53,6 +56,7 @@ public record GroupJob(UUID id, long version, Terms terms, Course course) {
      * What was asked for.
      *
      * @param order signed, in base64; empty in a dry run, and once the job has ended
+     * @param vouching whose revocation ends the job
      * @param lapsesMicros after that no device obeys the order
      */
     public record Terms(
@@ -61,6 +65,7 @@ public record GroupJob(UUID id, long version, Terms terms, Course course) {
             String by,
             boolean dryRun,
             List<ReferenceBackup> references,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) List<Vouching> vouching,
             List<GroupRule> rules,
             long retrySeconds,
             String order,
@@ -74,12 +79,33 @@ public record GroupJob(UUID id, long version, Terms terms, Course course) {
                     by,
                     dryRun,
                     references,
+                    vouching,
                     rules,
                     retrySeconds,
                     "",
                     devices,
                     preparedMicros,
                     lapsesMicros);
+        }
+    }
+
+    /**
+     * Somebody on whose word the job rests: a reference device, or the operator.
+     *
+     * @param subject as a revocation names it
+     * @param who for people
+     * @param revocations how many named it when the job was prepared. They are counted, so no two clocks need agree
+     */
+    public record Vouching(String subject, String who, long revocations) {
+        /** As the record has it now. */
+        static Vouching of(String subject, String who, ClusterState state) {
+            return new Vouching(
+                    subject,
+                    who,
+                    state.resources(Resource.Type.REVOCATION).stream()
+                            .map(stored -> RevocationResource.of(stored.resource()))
+                            .filter(revocation -> revocation.subjects().contains(subject))
+                            .count());
         }
     }
 
@@ -160,6 +186,15 @@ public record GroupJob(UUID id, long version, Terms terms, Course course) {
     /** Its state. */
     public GroupState state() {
         return course.state;
+    }
+
+    /** Who of those that it rests on was revoked since it was prepared. */
+    Optional<String> revoked(ClusterState state) {
+        return terms.vouching.stream()
+                .filter(one ->
+                        Vouching.of(one.subject, one.who, state).revocations > one.revocations)
+                .map(Vouching::who)
+                .findFirst();
     }
 
     /** Writes the job's own resource; refused when that has changed since it was read. */

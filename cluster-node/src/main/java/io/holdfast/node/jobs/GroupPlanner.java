@@ -1,5 +1,7 @@
 package io.holdfast.node.jobs;
 
+import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.node.jobs.GroupJob.Vouching;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.agent.proto.v1.GroupOrder;
@@ -117,6 +119,7 @@ public final class GroupPlanner {
                                 by,
                                 order == null,
                                 references,
+                                vouching(lookup, pieces, by),
                                 plan.rules(),
                                 plan.retrySeconds(),
                                 order == null ? "" : order,
@@ -173,8 +176,38 @@ public final class GroupPlanner {
                             + "'",
                     "See: holdfast pieces");
         }
+        // A thief of one reference would set all devices of its kind.
+        boolean revoked = lookup.state().revokedSince().test(row.client(), row.backupTimeMicros());
+        if (revoked && !plan.chosen()) {
+            throw refused(
+                    "reference device "
+                            + client.get().name()
+                            + " was revoked after its backup; nothing was started",
+                    "Name a time before it was stolen with --at, or enrol it and back it up again");
+        }
         return new ReferenceBackup(
-                row.piece(), client.get().name(), tag, Moment.of(row.backupTimeMicros()));
+                row.piece(), client.get().name(), tag, Moment.of(row.backupTimeMicros()), revoked);
+    }
+
+    private static List<Vouching> vouching(
+            RecordView lookup, List<CatalogRecord> pieces, String by) {
+        return Stream.concat(
+                        pieces.stream()
+                                .map(row ->
+                                        Vouching.of(
+                                                PeerIdentity.AGENT + "/" + row.client(),
+                                                "Reference device "
+                                                        + lookup.client(row.client())
+                                                                .orElseThrow()
+                                                                .view()
+                                                                .name(),
+                                                lookup.state())),
+                        Stream.of(
+                                Vouching.of(
+                                        PeerIdentity.OPERATOR + "/" + by,
+                                        "Operator " + by,
+                                        lookup.state())))
+                .toList();
     }
 
     /** Every client of the group but the retired ones: who cannot be asked is listed, too, with the reason. */

@@ -1,5 +1,7 @@
 package io.holdfast.node.jobs;
 
+import java.util.Optional;
+import io.holdfast.standard.Resource;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.OneLine;
 import io.holdfast.agent.proto.v1.SettingsPiece;
@@ -159,7 +161,10 @@ public final class GroupRestorer implements Runnable {
 
     private void advance(GroupJob job) throws InterruptedException {
         boolean lapsed = micros() > job.terms().lapsesMicros();
-        if (job.state() == GroupState.CANCELLING || lapsed) {
+        Optional<String> revoked = job.revoked(site.state());
+        if (revoked.isPresent()) {
+            end(job, revoked.get() + " was revoked, and that has ended the job");
+        } else if (job.state() == GroupState.CANCELLING || lapsed) {
             end(
                     job,
                     lapsed
@@ -225,6 +230,10 @@ public final class GroupRestorer implements Runnable {
                         .filter(place -> devices.get(place).result().isOpen())
                         .boxed()
                         .collect(Collectors.toCollection(ArrayDeque::new));
+        int revocations = revocations();
+        if (job.revoked(site.state()).isPresent()) {
+            return false;
+        }
         BitSet changed = new BitSet();
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         try {
@@ -232,7 +241,10 @@ public final class GroupRestorer implements Runnable {
             long written = System.nanoTime();
             int underWay = 0;
             while (true) {
-                while (underWay < AT_ONCE && !due.isEmpty() && goesOn(job)) {
+                while (underWay < AT_ONCE
+                        && !due.isEmpty()
+                        && goesOn(job)
+                        && revocations() == revocations) {
                     int place = due.removeFirst();
                     Device device = devices.get(place);
                     RecordView lookup = RecordView.in(site.state());
@@ -261,6 +273,11 @@ public final class GroupRestorer implements Runnable {
         } finally {
             threads.shutdownNow();
         }
+    }
+
+    /** How many the record has. A new one ends a pass, and the next round looks at whom it names. */
+    private int revocations() {
+        return site.state().resources(Resource.Type.REVOCATION).size();
     }
 
     /** Whether the job's resource is as it was: the only change that others make is to cancel it. */

@@ -1,5 +1,6 @@
 package io.holdfast.node.jobs;
 
+import io.holdfast.standard.RevocationResource;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.pki.Keys;
@@ -70,10 +71,10 @@ public final class Estate implements GroupRestorer.Site {
     static final String FACTORY = "as from the factory";
 
     private static final SecureRandom RANDOM = new SecureRandom();
-    private static final TlsMaterial OPERATOR =
-            new TestPki(TestCluster.CLUSTER).of("operator", "ada");
+    static final TestPki PKI = new TestPki(TestCluster.CLUSTER);
+    private static final TlsMaterial OPERATOR = PKI.of("operator", "ada");
 
-    private record Pair(PublicKey open, GroupOrders.Agreement secret) {}
+    record Pair(PublicKey open, GroupOrders.Agreement secret) {}
 
     private static final List<Pair> PAIRS =
             Stream.generate(() -> Keys.generate(RANDOM))
@@ -98,9 +99,16 @@ public final class Estate implements GroupRestorer.Site {
     /** Runs when a device is dialled. */
     Runnable atDial = () -> {};
 
+    /** Whether the operator names a time. */
+    boolean chosen;
+
     private final ClientKeys anyKeys = TestCluster.keys(new UUID(0, 1));
     private final List<Reference> roots = new ArrayList<>();
     private final Map<Endpoint, House> byAddress = new HashMap<>();
+
+    /** How the leader reaches a house. */
+    DeviceLine.Dial dial = (address, _) -> byAddress.get(address);
+
     private final Map<GroupOrder, GroupOrders.Terms> verified = new HashMap<>();
 
     /** Adds the two groups and the model house to a cluster. */
@@ -164,8 +172,9 @@ public final class Estate implements GroupRestorer.Site {
     /** Builds one more. */
     public House house(String tag) {
         int number = houses.size();
-        House house = new House(new UUID(0xe7, number), "house-%04d".formatted(number), tag);
-        Endpoint address = Endpoint.of("10.9." + number / 250 + "." + (1 + number % 250), 7890);
+        Endpoint address = Endpoint.of("127.91." + number / 250 + "." + (1 + number % 250), 7890);
+        House house =
+                new House(new UUID(0xe7, number), "house-%04d".formatted(number), address, tag);
         cluster.put(device(house.name, address, "New houses").toResource(house.id));
         houses.add(house);
         byAddress.put(address, house);
@@ -177,6 +186,7 @@ public final class Estate implements GroupRestorer.Site {
             implements Adapter, SettingsDevice.Trust, SettingsDevice.Memory, DeviceLine {
         final UUID id;
         final String name;
+        final Endpoint address;
         volatile String tag;
         volatile String plan = FACTORY;
         volatile int written;
@@ -193,11 +203,12 @@ public final class Estate implements GroupRestorer.Site {
         /** The pieces that it was sent. */
         final Set<SettingsPiece> seen = ConcurrentHashMap.newKeySet();
 
-        private final Pair pair = PAIRS.get(houses.size() % PAIRS.size());
+        Pair pair = PAIRS.get(houses.size() % PAIRS.size());
         private final SettingsDevice device = new SettingsDevice(anyKeys, this, this, () -> now);
         private volatile Optional<SettingsDevice.Obeyed> last = Optional.empty();
 
-        private House(UUID id, String name, String tag) {
+        private House(UUID id, String name, Endpoint address, String tag) {
+            this.address = address;
             this.id = id;
             this.name = name;
             this.tag = tag;
@@ -299,6 +310,7 @@ public final class Estate implements GroupRestorer.Site {
                 "Model house",
                 "New houses",
                 List.copyOf(rows.keySet()),
+                chosen,
                 rules.stream().map(GroupRule::of).toList(),
                 dryRun ? 0 : 600,
                 dryRun
@@ -330,13 +342,21 @@ public final class Estate implements GroupRestorer.Site {
         cluster.apply(GroupJob.find(state(), job).orElseThrow().write(state));
     }
 
+    void revoke(String subject) {
+        String line =
+                "holdfast-revocation-1 %s %s %s signature"
+                        .formatted(TestCluster.CLUSTER, now, subject);
+        UUID id = UUID.randomUUID();
+        cluster.put(new RevocationResource("of " + id, line, "bob", "").toResource(id));
+    }
+
     /** A node that begins to lead. */
     GroupRestorer leader() {
         return new GroupRestorer(
                 this,
-                (address, _) -> {
+                (address, client) -> {
                     atDial.run();
-                    return byAddress.get(address);
+                    return dial.to(address, client);
                 },
                 (who, kind, _) -> alarms.add(who + " " + kind),
                 (deed, _) -> deeds.add(deed),

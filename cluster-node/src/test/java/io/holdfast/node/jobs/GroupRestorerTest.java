@@ -15,6 +15,7 @@ import static io.holdfast.node.jobs.Estate.SOUTH;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
 import io.holdfast.agent.proto.v1.SettingsPiece;
 import io.holdfast.node.api.GroupRestoreApi.GroupDevice;
 import io.holdfast.node.api.GroupRestoreApi.GroupPlan;
@@ -53,11 +54,49 @@ class GroupRestorerTest {
     @Test
     @Tag("slow")
     void fiveThousandDevicesWithALiarAndTheLossOfTheSiteInTheMiddle() {
+        buildFiveThousand();
+        restoreFiveThousand();
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("seldom")
+    void theSameOverTlsWithAKeyAndAListenerForEachDevice() throws Exception {
+        buildFiveThousand();
+        try (Wires wires = new Wires(estate)) {
+            for (House house : estate.houses) {
+                wires.connect(house, house.id);
+            }
+            restoreFiveThousand();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aDeviceThatAnswersAtItsNeighboursAddressIsSentNothing() throws Exception {
+        House honest = estate.house(NORTH);
+        House taken = estate.house(SOUTH);
+        try (Wires wires = new Wires(estate)) {
+            wires.connect(honest, honest.id);
+            wires.connect(taken, honest.id);
+
+            assertThat(run(false).devices())
+                    .extracting(GroupDevice::result)
+                    .containsExactly(RESTORED, FAILED);
+        }
+        assertThat(taken.seen).isEmpty();
+        assertThat(estate.alarms).isNotEmpty();
+    }
+
+    private void buildFiveThousand() {
         for (int i = 0; i < 5_000; i++) {
             estate.house(i % 100 == 99 ? "Other Inc. door lock" : i % 2 == 0 ? NORTH : SOUTH)
                             .silent =
                     i % 50 == 7 ? 3 : 0;
         }
+    }
+
+    private void restoreFiveThousand() {
         House liar = estate.houses.get(10);
         estate.cluster.set(liar.id, Map.of("tag", NORTH));
         liar.tag = SOUTH;
@@ -228,6 +267,71 @@ class GroupRestorerTest {
         assertThat(house.seen).isEmpty();
     }
 
+    private String south() {
+        return "agent/" + List.copyOf(estate.rows.values()).getLast().client();
+    }
+
+    @Test
+    void aRevokedReferenceIsRefusedUnlessItsBackupWasChosen() {
+        estate.house(SOUTH);
+        estate.revoke(south());
+        assertThatThrownBy(() -> run(false))
+                .hasMessageContaining("south was revoked after its backup");
+
+        estate.chosen = true;
+        GroupRestore job = run(false);
+
+        assertThat(job.state()).isEqualTo(GroupState.COMPLETE);
+        assertThat(job.references())
+                .extracting(ReferenceBackup::revoked)
+                .containsExactly(false, true);
+    }
+
+    @Test
+    void revokingAReferenceEndsAJobInTheMiddleOfItsPass() {
+        int count = 60;
+        for (int i = 0; i < count; i++) {
+            estate.house(SOUTH);
+        }
+        estate.chosen = true;
+        AtomicInteger asked = new AtomicInteger();
+        estate.commands =
+                () -> {
+                    int times = asked.incrementAndGet();
+                    if (times == 10 || times == 30) {
+                        estate.revoke(times == 10 ? "agent/" + TestCluster.CRIT : south());
+                    }
+                    return true;
+                };
+
+        GroupRestore job = run(false);
+
+        assertThat(estate.writes.get())
+                .as("another client's revocation ends nothing")
+                .isBetween(11, 30);
+        assertThat(job.state()).isEqualTo(GroupState.INCOMPLETE);
+        assertThat(job.counts())
+                .isEqualTo(
+                        Map.of(
+                                RESTORED,
+                                estate.writes.get(),
+                                SKIPPED,
+                                count - estate.writes.get()));
+        assertThat(job.devices().getLast().message()).contains("south was revoked");
+    }
+
+    @Test
+    void revokingTheOperatorEndsWhatWaitsForASecondPerson() {
+        estate.house(NORTH);
+        UUID id = estate.prepare(estate.plan(false));
+        estate.revoke("operator/ada");
+
+        GroupRestore job = estate.finish(estate.leader(), id);
+
+        assertThat(job.state()).isEqualTo(GroupState.CANCELLED);
+        assertThat(job.devices().getFirst().message()).contains("Operator ada was revoked");
+    }
+
     private List<Need> needs(Duration later) {
         long now = estate.now.plus(later).toEpochMilli() * 1000;
         return Needs.of(GroupNeeds.facts(estate.state(), now), now);
@@ -324,6 +428,14 @@ class GroupRestorerTest {
             List<GroupRule> rules,
             List<String> keys) {
         return new GroupPlan(
-                plan.id(), from, plan.to(), pieces, rules, plan.retrySeconds(), plan.order(), keys);
+                plan.id(),
+                from,
+                plan.to(),
+                pieces,
+                false,
+                rules,
+                plan.retrySeconds(),
+                plan.order(),
+                keys);
     }
 }

@@ -44,6 +44,7 @@ public interface GroupRestoreApi {
      * @param referenceGroup name of the group whose backups are restored
      * @param to name of the group whose devices get them
      * @param pieces one backup of each reference device
+     * @param chosen whether the operator has named the time of these backups. Only then may one be of a device that was revoked since
      * @param rules the first one that fits a device's tag names its backup, by its place in {@code pieces}
      * @param retrySeconds how long devices that do not answer are tried again
      * @param order what the operator has signed, a {@code GroupOrder} of {@code settings.proto} in base64; absent for
@@ -55,6 +56,7 @@ public interface GroupRestoreApi {
             String referenceGroup,
             String to,
             @JsonSetter(nulls = Nulls.AS_EMPTY) List<UUID> pieces,
+            boolean chosen,
             @JsonSetter(nulls = Nulls.AS_EMPTY) List<GroupRule> rules,
             long retrySeconds,
             @Nullable String order,
@@ -86,8 +88,13 @@ public interface GroupRestoreApi {
     /** @param reason why, for the audit and for the second person */
     record GroupStart(UUID id, @Nullable String reason) {}
 
-    /** A backup whose settings are restored. */
-    record ReferenceBackup(UUID piece, String client, String tag, Moment backupTime) {}
+    /**
+     * A backup whose settings are restored.
+     *
+     * @param revoked whether its device was revoked between the backup and this job
+     */
+    record ReferenceBackup(
+            UUID piece, String client, String tag, Moment backupTime, boolean revoked) {}
 
     /** How far a group restore has come. */
     enum GroupState {
