@@ -457,11 +457,15 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     /** @return whether it was running */
     private synchronized boolean cancel(UUID id, CancelRequest.Reason reason) throws IOException {
         AgentJob job = jobs.get(id);
-        if (job == null
-                && reason == CancelRequest.Reason.CHECKPOINT
-                && book.outcome(id).isEmpty()) {
+        if (job == null && book.outcome(id).isEmpty()) {
             // Its order may be on the way, or wait at the server: it must find that it is over.
-            book.finish(id, List.of(), checkpointed().build());
+            Outcome.Builder over =
+                    reason == CancelRequest.Reason.CHECKPOINT
+                            ? checkpointed()
+                            : Outcome.newBuilder()
+                                    .setState(Outcome.State.CANCELLED)
+                                    .setMessage("Cancelled before it began");
+            book.finish(id, List.of(), over.build());
             return false;
         }
         if (job == null || job.hasEnded()) {

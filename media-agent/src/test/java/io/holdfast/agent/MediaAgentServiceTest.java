@@ -403,6 +403,15 @@ class MediaAgentServiceTest {
                 .getWasRunning();
     }
 
+    @Test
+    void aJobThatIsCancelledBeforeItsOrderComesDoesNotBegin() {
+        JobOrder order = fixture.backupOrder(source, "full").build();
+
+        assertThat(cancel(fixture, order)).isFalse();
+
+        assertThat(fixture.run(order).outcome.getState()).isEqualTo(Outcome.State.CANCELLED);
+    }
+
     /** A stolen client's piece of one chunk stood for four gigabytes on the disk of another client. */
     @Test
     void aRestoreWritesNoMoreThanTheBackupHasTold() throws Exception {

@@ -88,7 +88,7 @@ public final class JobRunner implements AutoCloseable {
     /** What is done with a job's agent before it is given the order. */
     public interface Preparation {
         /**
-         * Does it; may be repeated.
+         * Does it; may be repeated. Ends early when the thread's gRPC {@link Context} is cancelled.
          *
          * @param log takes lines for the job's log
          * @throws RemoteException when it is to be tried again
@@ -116,6 +116,7 @@ public final class JobRunner implements AutoCloseable {
 
         volatile @Nullable Thread thread;
         volatile Context.@Nullable CancellableContext call;
+        final Context.CancellableContext preparing = Context.ROOT.withCancellation();
 
         void interrupt() {
             Thread current = thread;
@@ -190,7 +191,12 @@ public final class JobRunner implements AutoCloseable {
         Follower follower = running.get(job.id());
         if (follower != null) {
             follower.patience.asked(reason, System.nanoTime());
+            follower.preparing.cancel(null);
         }
+        tellToStop(job, reason);
+    }
+
+    private void tellToStop(JobRecord job, CancelRequest.Reason reason) throws RemoteException {
         Endpoint agent = JobPlanner.agentOf(RecordView.in(log.state()), job);
         try {
             peers.agent(agent, job.client(), Duration.ofSeconds(10))
@@ -335,7 +341,7 @@ public final class JobRunner implements AutoCloseable {
                 }
                 if (!follower.isPrepared) {
                     long from = System.nanoTime();
-                    preparation.prepare(record.get(), line -> journal.line(id, line));
+                    prepare(record.get(), follower);
                     follower.silentSince += System.nanoTime() - from;
                     follower.isPrepared = true;
                     continue; // the same
@@ -386,6 +392,25 @@ public final class JobRunner implements AutoCloseable {
                     Thread.sleep(RETRY_PAUSE.plusNanos(silent / 10));
                 }
             }
+        }
+    }
+
+    /** A job that is stopped meanwhile is still ordered, once its agent knows that it is over: a leader before may have begun it. */
+    private void prepare(JobRecord job, Follower follower)
+            throws RemoteException, InterruptedException {
+        Context before = follower.preparing.attach();
+        try {
+            preparation.prepare(job, line -> journal.line(job.id(), line));
+        } catch (ApiException | RemoteException e) {
+            if (!follower.patience.wasAsked()) {
+                throw e;
+            }
+        } finally {
+            follower.preparing.detach(before);
+        }
+        Optional<CancelRequest.Reason> stopped = follower.patience.reason();
+        if (stopped.isPresent()) {
+            tellToStop(job, stopped.get());
         }
     }
 

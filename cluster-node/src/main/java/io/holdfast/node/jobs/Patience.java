@@ -61,6 +61,11 @@ final class Patience {
         return reason != null;
     }
 
+    /** Why it was asked; empty when it was not. */
+    synchronized Optional<CancelRequest.Reason> reason() {
+        return Optional.ofNullable(reason);
+    }
+
     /** How the job ends now without its agent; empty while that has time. */
     synchronized Optional<Verdict> verdict(long now) {
         if (reason != null && now - asked > STOP.toNanos()) {

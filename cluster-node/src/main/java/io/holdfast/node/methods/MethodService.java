@@ -1,5 +1,11 @@
 package io.holdfast.node.methods;
 
+import io.grpc.Context;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import io.holdfast.agent.OneLine;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.PushReply;
@@ -89,7 +95,12 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
     }
 
     /** An agent's last round, with the statements and the client of that time. */
-    private record Visit(String digest, long clientVersion, long nextNanos) {}
+    private record Visit(String digest, long clientVersion, Instant at, Duration pause) {
+        /** A clock that was set back puts no round off. */
+        boolean isOld(Instant now) {
+            return Duration.between(at, now).abs().compareTo(pause) >= 0;
+        }
+    }
 
     private record Key(UUID client, String method) {}
 
@@ -178,13 +189,24 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
                 };
         // One at a time: who came second would send the same bytes, or find the agent restarting.
         Lock turn = turns.computeIfAbsent(client.id(), _ -> new ReentrantLock());
-        turn.lockInterruptibly();
+        while (!turn.tryLock(1, TimeUnit.SECONDS)) {
+            if (Context.current().isCancelled()) {
+                return new Pusher.Result(
+                        Optional.empty(), Optional.of(Pusher.STOPPED), true, List.of(), List.of());
+            }
+        }
+        BooleanSupplier wanted =
+                () ->
+                        !Context.current().isCancelled()
+                                && Statements.in(record.get())
+                                        .rollout(method)
+                                        .equals(said.rollout(method));
         try {
             return noted(
                     client,
                     method,
                     said,
-                    new Pusher(agent, client.id(), method, said, shelf).run());
+                    new Pusher(agent, client.id(), method, said, shelf, wanted).run());
         } finally {
             turn.unlock();
         }
@@ -325,19 +347,19 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
         });
     }
 
-    /** @return how many agents it begins to ask */
-    private int round() {
+    /** @return the visits that it begins */
+    List<Future<?>> round() {
         ClusterState state = record.get();
         Statements said = Statements.in(state);
         if (said.all().isEmpty() || !fellows.looksAfterAgents()) {
             // When its turn comes again, it asks all anew.
             visits.clear();
             failures.clear();
-            return 0;
+            return List.of();
         }
         visits.keySet().removeIf(id -> state.resource(id).isEmpty());
         RecordView lookup = RecordView.in(state);
-        int begun = 0;
+        List<Future<?>> begun = new ArrayList<>();
         for (Client client : lookup.clients()) {
             long version = state.resource(client.id()).orElseThrow().version();
             Visit last = visits.get(client.id());
@@ -345,12 +367,11 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
                     last == null
                             || !last.digest().equals(said.digest())
                             || last.clientVersion() != version
-                            || System.nanoTime() - last.nextNanos() >= 0;
+                            || last.isOld(clock.instant());
             Optional<Endpoint> address =
                     address(client).filter(_ -> due && !client.view().retired());
             if (address.isPresent() && visiting.add(client.id())) {
-                threads.execute(() -> visit(client, address.get(), version));
-                begun++;
+                begun.add(threads.submit(() -> visit(client, address.get(), version)));
             }
         }
         return begun;
@@ -368,10 +389,11 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
             try {
                 Statements said =
                         Statements.in(record.get()); // of now: the wait may have been long
-                visits.put(client.id(), new Visit(said.digest(), version, in(SOON)));
+                visits.put(client.id(), new Visit(said.digest(), version, clock.instant(), SOON));
                 if (pushAll(client, address, said).values().stream()
                         .noneMatch(Pusher.Result::passing)) {
-                    visits.put(client.id(), new Visit(said.digest(), version, in(EVERY)));
+                    visits.put(
+                            client.id(), new Visit(said.digest(), version, clock.instant(), EVERY));
                 }
             } finally {
                 dialling.release();
@@ -386,10 +408,6 @@ public final class MethodService implements MethodApi, JobRunner.Preparation, Au
         } finally {
             visiting.remove(client.id());
         }
-    }
-
-    private static long in(Duration time) {
-        return System.nanoTime() + time.toNanos();
     }
 
     // ---------------------------------------------------------------- asked from outside

@@ -1,5 +1,6 @@
 package io.holdfast.node.methods;
 
+import java.util.function.BooleanSupplier;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
@@ -39,6 +40,8 @@ final class Pusher {
 
     private static final Duration PAUSE = Duration.ofMillis(300);
     private static final int MOST_INSTALLED = 100;
+    static final String STOPPED =
+            "The push was stopped: its job has ended, or the method has changed";
 
     /** The two calls of the protocol, to one agent. Both throw {@link StatusRuntimeException}. */
     interface Agent {
@@ -67,11 +70,20 @@ final class Pusher {
     private final Statements statements;
     private final Rollout rollout;
     private final Shelf shelf;
+    private final BooleanSupplier wanted;
     private final List<String> steps = new ArrayList<>();
     private final List<String> refused = new ArrayList<>();
     private QueryReply has = QueryReply.getDefaultInstance();
 
-    Pusher(Agent agent, UUID client, String method, Statements statements, Shelf shelf) {
+    /** @param wanted asked before each part and each pause; the run ends when it says no */
+    Pusher(
+            Agent agent,
+            UUID client,
+            String method,
+            Statements statements,
+            Shelf shelf,
+            BooleanSupplier wanted) {
+        this.wanted = wanted;
         this.agent = agent;
         this.client = client.toString();
         this.statements = statements;
@@ -86,6 +98,9 @@ final class Pusher {
             Optional<Release> due = due();
             return due.isPresent() ? bring(due.get()) : result(refusal(), false);
         } catch (StatusRuntimeException e) {
+            if (!wanted.getAsBoolean()) {
+                return result(Optional.of(STOPPED), true);
+            }
             RemoteException said = AgentWords.refusal(e);
             return result(
                     Optional.of(refusal().orElse(String.valueOf(said.getMessage()))),
@@ -155,9 +170,16 @@ final class Pusher {
         return QueryRequest.newBuilder().setMethod(rollout.name());
     }
 
+    private void requireWanted() {
+        if (!wanted.getAsBoolean()) {
+            throw Status.CANCELLED.asRuntimeException();
+        }
+    }
+
     private void awaitRestart(boolean restarts) throws InterruptedException {
         long began = System.nanoTime();
         for (boolean waits = restarts; waits; ) {
+            requireWanted();
             Thread.sleep(PAUSE);
             boolean late = System.nanoTime() - began > RESTART.toNanos();
             try {
@@ -226,6 +248,7 @@ final class Pusher {
         long parts = Math.ceilDiv(item.bytes(), PackageFolder.PART_BYTES);
         try {
             for (long left = parts + 2; left > 0 && !reply.getAcknowledged(); left--) {
+                requireWanted();
                 long offset = Math.clamp(reply.getReceived(), 0, item.bytes());
                 reply =
                         agent.push(

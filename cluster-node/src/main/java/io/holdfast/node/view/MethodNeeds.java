@@ -9,6 +9,8 @@ import java.util.stream.Stream;
 
 /** The rule of {@link Needs} about methods that do not reach agents. Pure. */
 public final class MethodNeeds {
+    private static final int MOST_NAMED = 5;
+
     private MethodNeeds() {}
 
     /** One for each method, however many agents of the site lack it. */
@@ -17,20 +19,27 @@ public final class MethodNeeds {
                 .collect(Collectors.groupingBy(Check::method, TreeMap::new, Collectors.toList()))
                 .values()
                 .stream()
-                .map(checks -> new Needs.Fact.NotPushed(checks.getFirst(), checks.size()));
+                .map(Needs.Fact.NotPushed::new);
     }
 
     static Need notPushed(Needs.Fact.NotPushed f) {
-        Check first = f.first();
+        Check first = f.checks().getFirst();
+        int more = f.checks().size() - MOST_NAMED;
+        boolean alike = f.checks().stream().map(Check::problem).distinct().count() == 1;
         return new Need(
                 "not-pushed",
                 "method " + first.method() + " at site " + first.site(),
-                "Method %s cannot be brought to client %s%s at site %s: %s"
+                "Method %s cannot be brought to %s %s%s at site %s%s: %s"
                         .formatted(
                                 first.method(),
-                                first.client(),
-                                f.agents() > 1 ? " and " + (f.agents() - 1) + " more" : "",
+                                f.checks().size() > 1 ? "clients" : "client",
+                                f.checks().stream()
+                                        .limit(MOST_NAMED)
+                                        .map(Check::client)
+                                        .collect(Collectors.joining(", ")),
+                                more > 0 ? " and " + more + " more" : "",
                                 first.site(),
+                                alike ? "" : ", for several reasons. That of " + first.client(),
                                 first.problem()),
                 "holdfast method show " + first.method());
     }

@@ -272,8 +272,8 @@ public final class Needs {
         /** The last restore of a group, after which some device lacks its settings. */
         record GroupIncomplete(GroupRestore job, long endedMicros) implements Fact {}
 
-        /** A method that cannot be brought to so many agents of a site, and what came of asking the first. */
-        record NotPushed(Check first, int agents) implements Fact {}
+        /** A method that cannot be brought to some agents of a site, and what came of asking each. */
+        record NotPushed(List<Check> checks) implements Fact {}
 
         /** What only an attacker or a broken program does. */
         record Alarm(

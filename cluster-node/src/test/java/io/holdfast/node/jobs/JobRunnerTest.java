@@ -12,6 +12,10 @@ import static io.holdfast.node.site.FakeSite.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.Context;
+import io.holdfast.agent.proto.v1.CancelReply;
+import io.holdfast.agent.proto.v1.CancelRequest;
+import io.holdfast.node.api.ApiException;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
@@ -112,6 +116,7 @@ class JobRunnerTest {
     /** Empty events that an agent tells before each outcome. */
     private int chatter;
 
+    private JobRunner.Preparation preparation = (_, _) -> {};
     private CatalogDatabase catalog;
     private int storagePort;
     private int catalogPort;
@@ -221,6 +226,7 @@ class JobRunnerTest {
         journal = new JobJournal(temp.resolve("logs"));
         JobRunner runner = own(new JobRunner(log, peers, journal, alarms, lostAfter));
         eventually("the record is here", () -> log.leads() && log.state().isSeeded());
+        runner.preparesWith(preparation);
         runner.start();
         leader = runner;
         return log;
@@ -282,6 +288,7 @@ class JobRunnerTest {
     private static final class Fake extends MediaAgentGrpc.MediaAgentImplBase {
         private final Agent agent;
         private final int chatter;
+        private volatile boolean cancelled;
 
         Fake(Agent agent, int chatter) {
             this.agent = agent;
@@ -292,7 +299,11 @@ class JobRunnerTest {
         public void run(JobOrder order, StreamObserver<JobEvent> events) {
             Outcome outcome;
             try {
-                outcome = agent.run(order).build();
+                outcome =
+                        (cancelled
+                                        ? Outcome.newBuilder().setState(Outcome.State.CANCELLED)
+                                        : agent.run(order))
+                                .build();
             } catch (Exception e) {
                 events.onError(Errors.fromHandler(e));
                 return;
@@ -302,6 +313,13 @@ class JobRunnerTest {
             }
             events.onNext(JobEvent.newBuilder().setOutcome(outcome).build());
             events.onCompleted();
+        }
+
+        @Override
+        public void cancel(CancelRequest request, StreamObserver<CancelReply> reply) {
+            cancelled = true;
+            reply.onNext(CancelReply.getDefaultInstance());
+            reply.onCompleted();
         }
 
         @Override
@@ -459,6 +477,26 @@ class JobRunnerTest {
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
         assertThat(job(log).message())
                 .contains("has used up its quota", "holdfast client set crit --quota");
+    }
+
+    @Test
+    void aJobThatIsCancelledInItsPushEndsThatAndDoesNotBegin() throws Exception {
+        CountDownLatch pushes = new CountDownLatch(1);
+        preparation =
+                (_, _) -> {
+                    CountDownLatch stopped = new CountDownLatch(1);
+                    Context.current().addListener(_ -> stopped.countDown(), Runnable::run);
+                    pushes.countDown();
+                    stopped.await();
+                    throw new ApiException(ApiException.Kind.REFUSED, "no method", "");
+                };
+        TlsMaterial crit = crit();
+        ClusterLog log = backup(crit, order -> completed(store(crit, order)));
+        pushes.await();
+
+        leader.cancel(job(log));
+
+        assertThat(ended(log).state()).isEqualTo(JobState.CANCELLED);
     }
 
     /** Once this was a job that nothing could end, and that held up every planned move. */

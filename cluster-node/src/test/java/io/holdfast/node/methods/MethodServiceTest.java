@@ -3,6 +3,19 @@ package io.holdfast.node.methods;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.Context;
+import io.holdfast.agent.proto.v1.PushReply;
+import io.holdfast.agent.proto.v1.PushRequest;
+import io.holdfast.agent.join.Token;
+import io.holdfast.node.record.Tempo;
+import java.time.Duration;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import java.util.Base64;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
@@ -36,7 +49,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A method that has no package for the platform of its agent. */
+/** A node and one agent, whose platform at first has no package of the method. */
+@Timeout(120)
 class MethodServiceTest implements MethodService.Fellows {
     private static final TestPki PKI = new TestPki(TestCluster.CLUSTER);
     private static final String NODE =
@@ -54,6 +68,10 @@ class MethodServiceTest implements MethodService.Fellows {
     private final TestCluster cluster = TestCluster.create();
     private final List<LogLine> log = new ArrayList<>();
     private volatile QueryReply has = QueryReply.newBuilder().setPlatform("aix-ppc").build();
+    private volatile Instant now = Instant.now();
+    private final AtomicInteger parts = new AtomicInteger();
+    private final Semaphore installs = new Semaphore(0);
+    private volatile Consumer<StreamObserver<PushReply>> atPush = this::install;
     private boolean looksAfterAgents = true;
     private GrpcServerHost agent;
     private Peers peers;
@@ -83,6 +101,13 @@ class MethodServiceTest implements MethodService.Fellows {
                                         reply.onNext(has);
                                         reply.onCompleted();
                                     }
+
+                                    @Override
+                                    public void push(
+                                            PushRequest request, StreamObserver<PushReply> reply) {
+                                        parts.incrementAndGet();
+                                        atPush.accept(reply);
+                                    }
                                 })
                         .start();
         Release one = new Release(1, 0, 0);
@@ -90,7 +115,7 @@ class MethodServiceTest implements MethodService.Fellows {
                 Rollout.none("tar")
                         .with(
                                 new Rollout.Item(
-                                        one, "acme", List.of("linux-x64"), "0".repeat(64), 1))
+                                        one, "acme", List.of("linux-x64"), Token.digest("x"), 1))
                         .staged(one, 100, List.of())
                         .at(Instant.EPOCH);
         cluster.put(
@@ -111,7 +136,33 @@ class MethodServiceTest implements MethodService.Fellows {
                     Files.createDirectories(temp.resolve("identity")).resolve(name + ".pem"));
         }
         NodeConfig config = NodeConfig.load(Files.writeString(temp.resolve("node.yml"), NODE));
-        service = new MethodService(config, TestCluster.mbr(), cluster::state, peers, this, clock);
+        service =
+                new MethodService(
+                        config, TestCluster.mbr(), cluster::state, peers, this, () -> now);
+        service.uploadPackage(
+                new MethodApi.Part(
+                        Token.digest("x"),
+                        1,
+                        0,
+                        Base64.getEncoder().encodeToString(new byte[] {'x'})));
+    }
+
+    private void install(StreamObserver<PushReply> reply) {
+        has = has.toBuilder().setPresent(true).setVersion("1.0").build();
+        reply.onNext(PushReply.newBuilder().setAcknowledged(true).build());
+        reply.onCompleted();
+        installs.release();
+    }
+
+    private void loseTheMethod() {
+        has = QueryReply.newBuilder().setPlatform("linux-x64").build();
+    }
+
+    private void roundAfter(Duration time) throws Exception {
+        now = now.plus(time);
+        for (Future<?> visit : service.round()) {
+            visit.get();
+        }
     }
 
     @AfterEach
@@ -131,6 +182,59 @@ class MethodServiceTest implements MethodService.Fellows {
                         id,
                         JobPlanner.pieceFor(id));
         return cluster.open(job, "backup", TestCluster.CRIT, "full");
+    }
+
+    @Test
+    @Tag("slow")
+    void everyHourAnAgentIsBroughtWhatItHasLostWithoutAnyJob() throws Exception {
+        cluster.set(TestCluster.CRIT, Map.of("sourcePath", "tar:///srv"));
+        loseTheMethod();
+        roundAfter(Duration.ZERO);
+        assertThat(installs.drainPermits()).isOne();
+
+        loseTheMethod();
+        roundAfter(Duration.ofMinutes(59));
+        assertThat(parts).hasValue(1);
+
+        now = now.plus(Duration.ofMinutes(1));
+        service.start(new Tempo(System::nanoTime));
+        installs.acquire();
+        assertThat(has.getVersion()).isEqualTo("1.0");
+    }
+
+    @Test
+    void aPushEndsWithItsJobThoughTheAgentDoesNotAnswer() {
+        loseTheMethod();
+        JobRecord job = backup("tar:///srv");
+        Context.CancellableContext call = Context.ROOT.withCancellation();
+        atPush = _ -> call.cancel(null);
+
+        assertThatThrownBy(() ->
+                        call.call(() -> {
+                            service.prepare(job, log::add);
+                            return null;
+                        }))
+                .hasMessageContaining(Pusher.STOPPED);
+        assertThat(service.failures()).isEmpty();
+    }
+
+    @Test
+    void aPushEndsWhenItsMethodIsRemoved() throws Exception {
+        cluster.set(TestCluster.CRIT, Map.of("sourcePath", "tar:///srv"));
+        loseTheMethod();
+        atPush =
+                reply -> {
+                    cluster.put(
+                            Attested.sign(Rollout.none("tar").at(now), PKI.of("operator", "ada"))
+                                    .toResource());
+                    reply.onNext(PushReply.getDefaultInstance());
+                    reply.onCompleted();
+                };
+
+        roundAfter(Duration.ZERO);
+
+        assertThat(parts).hasValue(1);
+        assertThat(service.failures()).isEmpty();
     }
 
     @Test

@@ -36,6 +36,7 @@ class PusherTest {
     private final List<MethodApi> nodes = new ArrayList<>(List.of(node("garbage"), node(CONTENT)));
     private final QueryReply.Builder has = QueryReply.newBuilder().setPlatform("linux-x64");
     private boolean acknowledges = true;
+    private int wantedCalls = 100;
 
     private static MethodApi node(String content) {
         String base64 = Base64.getEncoder().encodeToString(content.getBytes(UTF_8));
@@ -65,7 +66,8 @@ class PusherTest {
                         new UUID(1, 1),
                         "tar",
                         said,
-                        new Shelf(dir, () -> nodes, InstantSource.system()))
+                        new Shelf(dir, () -> nodes, InstantSource.system()),
+                        () -> calls.size() < wantedCalls)
                 .run();
     }
 
@@ -86,6 +88,18 @@ class PusherTest {
 
         assertThat(run().problem()).contains("Its agent does not acknowledge tar 1.0");
         assertThat(calls).hasSizeLessThan(6);
+    }
+
+    @Test
+    void aPushThatIsNotWantedAnyMoreSendsNoFurtherPart() throws Exception {
+        acknowledges = false;
+        wantedCalls = 2;
+
+        Pusher.Result result = run();
+
+        assertThat(calls).containsExactly("ask", "push package");
+        assertThat(result.problem()).contains(Pusher.STOPPED);
+        assertThat(result.passing()).isTrue();
     }
 
     @Test

@@ -431,7 +431,7 @@ class NeedsTest {
                         new Need(
                                 "not-pushed",
                                 "method tar at site local",
-                                "Method tar cannot be brought to client db1 and 2 more at site local: There is no package",
+                                "Method tar cannot be brought to clients db1, db2, db3 at site local: There is no package",
                                 "holdfast method show tar"));
     }
 }
