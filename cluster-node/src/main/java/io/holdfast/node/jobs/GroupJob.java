@@ -103,8 +103,9 @@ public record GroupJob(UUID id, long version, Terms terms, Course course) {
                     subject,
                     who,
                     state.resources(Resource.Type.REVOCATION).stream()
-                            .map(stored -> RevocationResource.of(stored.resource()))
-                            .filter(revocation -> revocation.subjects().contains(subject))
+                            .flatMap(stored ->
+                                    RevocationResource.of(stored.resource()).line().stream())
+                            .filter(line -> line.subjects().contains(subject))
                             .count());
         }
     }
