@@ -50,7 +50,7 @@ make_bare_root() {
     say "debootstrap"
     rm -rf --one-file-system "$bare.new"
     mkdir -p "$bare.new"
-    unshare --mount debootstrap --variant=minbase --include=systemd,curl bookworm "$bare.new" >"$bare.log" 2>&1 ||
+    unshare --mount debootstrap --variant=minbase --include=systemd,curl,sqlite3 bookworm "$bare.new" >"$bare.log" 2>&1 ||
         die "debootstrap: $(tail -5 "$bare.log")"
     rm "$bare.new"/var/cache/apt/archives/*.deb
     mv "$bare.new" "$bare"

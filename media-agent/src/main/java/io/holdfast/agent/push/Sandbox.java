@@ -2,6 +2,7 @@ package io.holdfast.agent.push;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.Objects;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import java.io.File;
@@ -77,15 +78,12 @@ record Sandbox(
                 Base64.getEncoder().encodeToString(json.print().getBytes(UTF_8)));
     }
 
-    /** The jar or folder of a class of the agent. */
+    /** The jar or folder of a class of the agent. A class that came out of an AOT cache may not know its code source. */
     static String place(Class<?> type) {
-        return Path.of(
-                        URI.create(
-                                type.getProtectionDomain()
-                                        .getCodeSource()
-                                        .getLocation()
-                                        .toString()))
-                .toString();
+        String file = "/" + type.getName().replace('.', '/') + ".class";
+        String url = Objects.requireNonNull(type.getResource(file)).toString();
+        String root = url.substring(0, url.length() - file.length());
+        return Path.of(URI.create(root.replaceFirst("^jar:(.*)!$", "$1"))).toString();
     }
 
     /** Reads the last word of {@link #wrap}. */
