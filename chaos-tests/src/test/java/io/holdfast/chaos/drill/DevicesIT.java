@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The article's smart homes, with real processes: a model house of two devices, and two new houses. Those in the north keep
- * their settings in a folder, those in the south behind a REST interface.
+ * their settings in a folder, those in the south behind a REST interface. They have the article's addresses, so it needs root.
  */
 class DevicesIT {
     private static final String NORTH = "Acme Corp. climate control model: xyz User info: North";
@@ -58,6 +58,7 @@ class DevicesIT {
                     call.close();
                 });
         http.start();
+        giveLoopback("replace");
         try (SmallCluster started = new SmallCluster(38)) {
             cluster = started;
             build();
@@ -69,7 +70,14 @@ class DevicesIT {
             aRevokedReferenceSetsNobody();
         } finally {
             http.stop(0);
+            giveLoopback("del");
         }
+    }
+
+    private static void giveLoopback(String verb) throws Exception {
+        String script =
+                "PATH=$PATH:/usr/sbin:/sbin; for a in 33.33 33.34 33.35 11.44; do ip address $0 10.10.$a/32 dev lo; done";
+        assertThat(new ProcessBuilder("sh", "-ec", script, verb).start().waitFor()).isZero();
     }
 
     private void build() throws Exception {
@@ -88,10 +96,14 @@ class DevicesIT {
                     "--device",
                     info.string("device"));
         }
-        device("model-north", "Model house", "33:7890", folder("model-north", "target = 23"));
-        device("model-south", "Model house", "34:6543", http("model-south", 19));
-        device("thermostat-7", "New houses", "35:8890", folder("thermostat-7", "factory"));
-        device("thermostat-8", "New houses", "44:6543", http("thermostat-8", 0));
+        device(
+                "model-north",
+                "Model house",
+                "10.10.33.33:7890",
+                folder("model-north", "target = 23"));
+        device("model-south", "Model house", "10.10.33.34:6543", http("model-south", 19));
+        device("thermostat-7", "New houses", "10.10.33.35:8890", folder("thermostat-7", "factory"));
+        device("thermostat-8", "New houses", "10.10.11.44:6543", http("thermostat-8", 0));
     }
 
     private Path conf(String device) {
@@ -116,12 +128,8 @@ class DevicesIT {
         return Json.object().put("serial", serial).put("target", target).build().print();
     }
 
-    /** The article's 10.10.33.x, on loopback. */
-    private static String address(String last) {
-        return "127.38.33." + last;
-    }
-
-    private void device(String name, String group, String last, String settings) throws Exception {
+    private void device(String name, String group, String address, String settings)
+            throws Exception {
         String said =
                 cluster.says(
                         0,
@@ -133,7 +141,7 @@ class DevicesIT {
                         "--group",
                         group,
                         "--address",
-                        address(last));
+                        address);
         assertThat(said).contains("data/settings.json").doesNotContain("SUSPENDED");
         Path data =
                 new Programs(cluster.folder.resolve("cluster"))
@@ -156,12 +164,10 @@ class DevicesIT {
                 .orElseThrow();
     }
 
-    /** The article's identifier, with its host on loopback and its placeholder filled in. */
+    /** The article's identifier, with its placeholder filled in. */
     private String typed(String article) throws Exception {
         String catalog = "catalog:" + newest("model-south").originCatalog();
-        return article.replaceFirst("^10\\.10\\.\\d+\\.", address(""))
-                .replace("<catalog specs>", catalog)
-                .replace("<more params>", catalog);
+        return article.replace("<catalog specs>", catalog).replace("<more params>", catalog);
     }
 
     private void theArticlesIdentifiersRun() throws Exception {

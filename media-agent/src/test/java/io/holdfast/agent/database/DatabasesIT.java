@@ -5,6 +5,8 @@ import static io.holdfast.agent.database.Client.failed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import io.holdfast.agent.AgentFixture;
 import io.holdfast.agent.database.Client.Backup;
 import io.holdfast.agent.proto.v1.CancelRequest;
@@ -846,6 +848,44 @@ class DatabasesIT {
                 .singleElement()
                 .asString()
                 .contains("The dump is whole");
+    }
+
+    /** What this process, and the programs that it has waited for, have written to files. */
+    private static long writtenToFiles() throws IOException {
+        return Long.parseLong(
+                Files.readString(Path.of("/proc/self/io"))
+                        .replaceFirst("(?s).*\nwrite_bytes: (\\d+).*", "$1"));
+    }
+
+    @Test
+    void noDumpIsCopiedToADisk() throws Exception {
+        pg("postgres", "CREATE DATABASE big");
+        pg(
+                "big",
+                "CREATE TABLE t AS SELECT repeat(md5(i::text), 8) FROM generate_series(1, 20000) i");
+        maria(
+                "",
+                """
+                CREATE DATABASE big; CREATE TABLE big.t SELECT REPEAT(MD5(seq), 8) AS v FROM mysql.seq_1_to_20000;
+                CREATE DATABASE bigf; CREATE TABLE bigf.t (f FLOAT) SELECT v FROM big.t;
+                """);
+        client.sh(
+                "sqlite3 big 'CREATE TABLE t AS SELECT randomblob(256) FROM generate_series(1, 20000)'");
+
+        for (String source :
+                List.of(
+                        "postgres://big",
+                        "mariadb://big",
+                        "mariadb://bigf",
+                        "sqlite://" + client.dir + "/big")) {
+            long before = writtenToFiles();
+            Backup backup = client.backup(source).complete();
+            long size = backup.outcome().getSourceBytes();
+            assertThat(writtenToFiles() - before).as(source).isLessThan(size / 5);
+
+            complete(client.restore(backup, client.dir + "/files-" + size));
+            assertThat(writtenToFiles() - before).as("a copy is seen").isGreaterThan(size / 2);
+        }
     }
 
     @Test
