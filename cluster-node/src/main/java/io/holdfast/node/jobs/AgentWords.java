@@ -90,7 +90,11 @@ public final class AgentWords {
                 .map(files -> Math.clamp(files, -2, MAX_COUNT))
                 .forEach(brief::addSourceFiles);
         brief.clearMounted()
-                .addAllMounted(outcome.getMountedList().stream().limit(MAX_MOUNTED).toList())
+                .addAllMounted(
+                        outcome.getMountedList().stream()
+                                .limit(MAX_MOUNTED)
+                                .filter(path -> OneLine.of(path).equals(path))
+                                .toList())
                 .clearUnmounted()
                 .addAllUnmounted(outcome.getUnmountedList().stream().limit(MAX_MOUNTED).toList())
                 .clearHalfRestored()
@@ -98,6 +102,7 @@ public final class AgentWords {
                         outcome.getHalfRestoredList().stream()
                                 .filter(path -> path.length() <= MAX_CHARS)
                                 .limit(MAX_MOUNTED)
+                                .map(OneLine::of)
                                 .toList());
         return brief.setMessage(message.isEmpty() ? "" : SAYS + message)
                 .setTotals(brief(outcome.getTotals()))

@@ -61,4 +61,19 @@ class AgentWordsTest {
         String line = AgentWords.line("x" + "\uD83D\uDE00".repeat(AgentWords.MAX_LINE_CHARS));
         assertThat(line.getBytes(StandardCharsets.UTF_8)).doesNotContain((byte) '?');
     }
+
+    /** They stand in catalog rows, which many programs show. */
+    @Test
+    void pathsThatAreKeptHaveNoControlCharacters() {
+        Outcome said =
+                AgentWords.brief(
+                        Outcome.newBuilder()
+                                .addMounted("/data/disk")
+                                .addMounted("/data/\u001b[2J")
+                                .addHalfRestored("/data/a\u001b[2J\u0000")
+                                .build());
+
+        assertThat(said.getMountedList()).containsExactly("/data/disk");
+        assertThat(said.getHalfRestoredList()).containsExactly("/data/a [2J ");
+    }
 }
