@@ -351,7 +351,10 @@ class IdentifiersIT {
                 cluster.holdfast::preflight, p -> p.verdict() == PreflightView.Verdict.ALLOWED);
         cluster.holdfast.failover();
         pg("postgres", "DROP DATABASE orders");
-        cluster.says(0, "restore", "crit:postgres://orders");
+        assertThat(cluster.says(6, "restore", "crit:postgres://orders", "--dry-run"))
+                .contains("another machine", "?trusted");
+        cluster.says(
+                0, "restore", "crit:postgres://orders", "--target", "postgres://orders?trusted");
         assertThat(pg("orders", "SELECT count(*) FROM t")).isEqualTo("10000");
 
         for (String output : new String[] {OUTPUT, OUTPUT_AT_DR}) {

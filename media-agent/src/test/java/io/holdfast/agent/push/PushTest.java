@@ -90,6 +90,11 @@ class PushTest {
         assertThat(target.resolve("left.tmp")).doesNotExist();
         assertThat(Files.getPosixFilePermissions(target.resolve("plan"))).hasSize(3);
         assertThat(failure(restore(order, made, "tar", target))).contains("is not empty");
+        JobOrder.Builder atStandIn = restore(order, made, "tar", dir.resolve("other")).toBuilder();
+        atStandIn.getRestoreBuilder().setElsewhere(true);
+        assertThat(failure(atStandIn.build()))
+                .contains("can change more than its target", "?trusted");
+        assertThat(dir.resolve("other")).doesNotExist();
 
         fixture.service.close();
         fixture.agentHost.close();
