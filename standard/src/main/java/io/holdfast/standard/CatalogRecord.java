@@ -33,6 +33,9 @@ public record CatalogRecord(
         long sizeBytes,
         String originCatalog,
         Map<String, String> optional) {
+    /** The optional field of a piece whose {@code dataPiece} is only the folder that its sources are in: these, in lines. */
+    public static final String SOURCES = "sources";
+
     /** The optional field with the methods that have made a piece: {@code files 0.2, tar 1.0}. */
     public static final String METHODS = "methods";
 

@@ -66,9 +66,6 @@ public final class JobPlanner {
     private static final Positional NUMERIC_OWNERS = new Positional("numeric-owners");
     private static final Positional UNPRIVILEGED = new Positional("unprivileged");
 
-    /** The catalog's field for a piece of which {@code dataPiece} is only the folder that its sources are in. */
-    public static final String SOURCES = "sources";
-
     /** What a backup may send when nothing is known of its client. */
     private static final long MAX_JOB_BYTES = 16L << 40;
 
@@ -184,7 +181,7 @@ public final class JobPlanner {
     public static Job backupOf(CatalogRecord row, ClientResource client, UUID job) {
         List<Identifier.Param> read =
                 row.optional()
-                        .getOrDefault(SOURCES, "")
+                        .getOrDefault(CatalogRecord.SOURCES, "")
                         .lines()
                         .<Identifier.Param>map(part -> new KeyValue(Source.PARAM, part))
                         .toList();
@@ -343,7 +340,7 @@ public final class JobPlanner {
         }
         List<String> parts = parts(pair.input());
         if (!parts.isEmpty()) {
-            optional.put(SOURCES, String.join("\n", parts));
+            optional.put(CatalogRecord.SOURCES, String.join("\n", parts));
         }
         if (!covers(pair.input(), client.view())) {
             optional.put(JobRecord.PARTIAL, "true");

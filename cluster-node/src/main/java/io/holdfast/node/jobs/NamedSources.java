@@ -73,7 +73,7 @@ final class NamedSources {
     /** The sources that are the client's own files, below {@code /}. */
     private static List<String> pathsIn(CatalogRecord row) {
         return row.optional()
-                .getOrDefault(JobPlanner.SOURCES, "")
+                .getOrDefault(CatalogRecord.SOURCES, "")
                 .lines()
                 .filter(source -> !Source.isNamed(source) && !Shrinkage.hasFailed(row, source))
                 .map(source -> source.substring(1))
@@ -82,7 +82,7 @@ final class NamedSources {
 
     private static Stream<String> namedIn(CatalogRecord row) {
         return row.optional()
-                .getOrDefault(JobPlanner.SOURCES, row.dataPiece())
+                .getOrDefault(CatalogRecord.SOURCES, row.dataPiece())
                 .lines()
                 .filter(Source::isNamed);
     }

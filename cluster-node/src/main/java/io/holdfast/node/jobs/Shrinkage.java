@@ -228,7 +228,7 @@ record Shrinkage(String source, How how, long before, long now) {
     static boolean hasFailed(CatalogRecord row, String source) {
         int at =
                 row.optional()
-                        .getOrDefault(JobPlanner.SOURCES, "")
+                        .getOrDefault(CatalogRecord.SOURCES, "")
                         .lines()
                         .toList()
                         .indexOf(source);

@@ -12,7 +12,6 @@ import io.holdfast.node.api.HoldView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.RetentionView;
-import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.record.Catalogs;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
@@ -117,7 +116,7 @@ public final class Lifetimes {
                 JobRecord.isWhole(record) && !record.optional().containsKey(JobRecord.LEFT_OUT);
         return record.client()
                 + (whole ? " " : " in part ")
-                + record.optional().getOrDefault(JobPlanner.SOURCES, record.dataPiece());
+                + record.optional().getOrDefault(CatalogRecord.SOURCES, record.dataPiece());
     }
 
     /** Every catalogued piece with what retention says of it at each site. */

@@ -12,7 +12,6 @@ import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.FoundView.Cause;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.jobs.AgentWords;
-import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.FormatException;
@@ -182,7 +181,7 @@ final class Found {
 
     private static boolean covers(CatalogRecord piece, String path) {
         return piece.optional()
-                .getOrDefault(JobPlanner.SOURCES, piece.dataPiece())
+                .getOrDefault(CatalogRecord.SOURCES, piece.dataPiece())
                 .lines()
                 .anyMatch(source -> ClientResource.isIn(path, Source.path(source)));
     }

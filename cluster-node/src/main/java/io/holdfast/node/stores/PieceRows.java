@@ -4,7 +4,6 @@ import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.node.jobs.AgentWords;
-import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
@@ -119,7 +118,8 @@ public final class PieceRows {
                                 && (files(said) * 2 < files(before)
                                         || said.sizeBytes() < before.sizeBytes() / 2);
         if (lacks && !fields.containsKey(JobRecord.PARTIAL)) {
-            fields.put(JobRecord.LACKS, fields.getOrDefault(JobPlanner.SOURCES, said.dataPiece()));
+            fields.put(
+                    JobRecord.LACKS, fields.getOrDefault(CatalogRecord.SOURCES, said.dataPiece()));
         }
         return said.with(AgentWords.count(said.sizeBytes()), fields);
     }

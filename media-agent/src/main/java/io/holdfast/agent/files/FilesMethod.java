@@ -188,7 +188,9 @@ public final class FilesMethod implements Method {
         return outcome.setMessage(
                 Stream.of(
                                 outcome.getMessage(),
-                                order.hasGrant() ? privileged.caution() : "",
+                                order.hasGrant() || order.getRevoked() || order.getElsewhere()
+                                        ? privileged.caution()
+                                        : "",
                                 detour)
                         .filter(sentence -> !sentence.isEmpty())
                         .collect(Collectors.joining(". ")));

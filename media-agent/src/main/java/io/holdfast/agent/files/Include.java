@@ -15,11 +15,20 @@ import java.util.stream.IntStream;
 /** Which paths of a tree are wanted. Thread-safe. */
 final class Include {
     private final List<byte[]> wanted;
+
+    /** Nothing else is wanted than what is in these; empty for no such bound. */
+    private final List<byte[]> bounds;
+
     private final Set<Integer> found = ConcurrentHashMap.newKeySet();
 
     /** @param wanted paths below the tree's top; empty for everything */
     Include(List<byte[]> wanted) {
+        this(wanted, List.of());
+    }
+
+    private Include(List<byte[]> wanted, List<byte[]> bounds) {
         this.wanted = List.copyOf(wanted);
+        this.bounds = List.copyOf(bounds);
     }
 
     /** @param include paths below the piece's root; empty for everything */
@@ -42,6 +51,20 @@ final class Include {
         return wanted;
     }
 
+    /** The same, as far as it is in these paths below the tree's top; none for no bound. */
+    Include within(List<String> paths) {
+        return new Include(wanted, paths.stream().map(TargetFolders::utf8).toList());
+    }
+
+    boolean isBounded() {
+        return !bounds.isEmpty();
+    }
+
+    private boolean isInBounds(byte[] path) {
+        return bounds.isEmpty() || bounds.stream().anyMatch(bound -> isAtOrBelow(path, bound));
+    }
+
+    /** Whether no path was named. */
     boolean everything() {
         return wanted.isEmpty();
     }
@@ -50,17 +73,24 @@ final class Include {
     boolean wants(byte[] path) {
         boolean wants = everything();
         for (int i = 0; i < wanted.size(); i++) {
-            if (isAtOrBelow(path, wanted.get(i))) {
+            if (isAtOrBelow(path, wanted.get(i)) && (isInBounds(path) || leadsTo(path))) {
                 found.add(i);
                 wants = true;
             }
         }
-        return wants;
+        return wants && isInBounds(path);
     }
 
     /** Whether something below it is wanted. */
     boolean leadsTo(byte[] path) {
-        return wanted.stream().anyMatch(want -> isAtOrBelow(want, path));
+        boolean toWanted = wanted.stream().anyMatch(want -> isAtOrBelow(want, path));
+        if (isInBounds(path)) {
+            return toWanted;
+        }
+        return bounds.stream().anyMatch(bound -> isAtOrBelow(bound, path))
+                && (toWanted
+                        || everything()
+                        || wanted.stream().anyMatch(want -> isAtOrBelow(path, want)));
     }
 
     /** Whether it is one of those that were named. */

@@ -34,7 +34,7 @@ public record Privileged(long programs, long devices) {
         if (equals(NONE)) {
             return "";
         }
-        return "The piece was not made with this client's keys, and brings "
+        return "The piece is another machine's, or a revoked client's, and brings "
                 + programs
                 + (programs == 1 ? " file" : " files")
                 + " with set-uid, set-gid or capabilities, and "

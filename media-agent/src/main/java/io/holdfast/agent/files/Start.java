@@ -1,5 +1,7 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Source;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.PathText;
 import io.holdfast.agent.piece.PieceReader;
@@ -19,7 +21,8 @@ record Start(ManifestEntry top, Include include) {
     static Start of(PieceReader piece, RestoreJob.Spec spec) throws IOException {
         ManifestEntry root = piece.root();
         if (spec.from().isEmpty()) {
-            return new Start(root, new Include(spec.include(), piece, root));
+            return new Start(
+                    root, new Include(spec.include(), piece, root).within(sources(piece, spec)));
         }
         List<ManifestEntry> steps = List.of();
         for (byte[] path : PathText.readings(spec.from())) {
@@ -30,11 +33,44 @@ record Start(ManifestEntry top, Include include) {
         }
         ManifestEntry last = steps.getLast();
         if (last.type() == ManifestEntry.Type.DIRECTORY) {
-            return new Start(last, new Include(below(spec), piece, last));
+            return new Start(
+                    last, new Include(below(spec), piece, last).within(sources(piece, spec)));
         }
         // A source that is one file: it keeps its name.
         ManifestEntry folder = steps.size() == 1 ? root : steps.get(steps.size() - 2);
         return new Start(folder, new Include(List.of(last.name())));
+    }
+
+    /**
+     * The piece's several sources, from where the restore begins; none where that is in one of them. The storage has held the
+     * piece to this list, and not its tree: a thief's backup of {@code /home} and {@code /srv} may have an {@code /etc}, too.
+     */
+    private static List<String> sources(PieceReader piece, RestoreJob.Spec spec) {
+        CatalogRecord record = piece.header().record();
+        String top = path(record, spec);
+        List<String> all =
+                record.optional()
+                        .getOrDefault(CatalogRecord.SOURCES, "")
+                        .lines()
+                        .map(Source::path)
+                        .toList();
+        if (all.stream().anyMatch(source -> ClientResource.isIn(top, source))) {
+            return List.of();
+        }
+        return all.stream()
+                .filter(source -> ClientResource.isIn(source, top))
+                .map(source -> source.substring(top.length()).replaceFirst("^/", ""))
+                .toList();
+    }
+
+    /** Where a restore begins, as a path on the piece's client. */
+    static String path(CatalogRecord record, RestoreJob.Spec spec) {
+        return normal(record.root() + "/" + spec.from());
+    }
+
+    /** Without slashes that say nothing. */
+    static String normal(String path) {
+        return path.replaceAll("/+", "/").replaceFirst("(?<=.)/$", "");
     }
 
     private static List<String> below(RestoreJob.Spec spec) throws JobFailed {

@@ -99,7 +99,11 @@ final class TreeWriter {
         this.links = new HardLinks(state, target, firstNames);
         this.keepsFolders =
                 spec.overwrite() == Overwrite.NEVER || spec.overwrite() == Overwrite.OLDER;
-        this.keepsTop = !blank && (keepsFolders || !spec.from().isEmpty());
+        this.keepsTop =
+                !blank
+                        && (keepsFolders
+                                || !spec.from().isEmpty()
+                                || (include.isBounded() && spec.overwrite() != Overwrite.REFUSE));
         this.include = include;
         this.piece = piece;
         this.target = target;

@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import java.nio.charset.StandardCharsets;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
@@ -26,6 +27,7 @@ final class Vacancy {
      */
     static void check(int target, RestoreJob.Spec spec, PieceReader piece, Start start)
             throws IOException {
+        requireOwnPlace(target, spec, piece, start);
         if (spec.overwrite() != Overwrite.REFUSE) {
             return;
         }
@@ -50,6 +52,25 @@ final class Vacancy {
             }
         } catch (UncheckedIOException e) {
             throw Objects.requireNonNull(e.getCause());
+        }
+    }
+
+    /**
+     * Who names {@code /etc} as the target of {@code /etc/motd} expects a file. A thief can make it a folder, and fill that with
+     * what he wants in {@code /etc}.
+     */
+    private static void requireOwnPlace(
+            int target, RestoreJob.Spec spec, PieceReader piece, Start start) throws IOException {
+        String path = Start.path(piece.header().record(), spec);
+        String above = Start.normal(path.substring(0, path.lastIndexOf('/') + 1));
+        if (start.top().type() == ManifestEntry.Type.DIRECTORY
+                && start.include().everything()
+                && !path.equals("/")
+                && above.equals(Start.normal(new String(spec.target(), StandardCharsets.UTF_8)))
+                && !Posix.list(target, spec.target()).isEmpty()) {
+            throw new JobFailed(
+                    "%s is a folder in this backup, and all that is in it would be put into %s; nothing was restored. Name %s as the target, or an empty folder"
+                            .formatted(path, above, path));
         }
     }
 
