@@ -1,14 +1,12 @@
 package io.holdfast.agent.files;
 
+import com.google.common.primitives.Bytes;
 import io.holdfast.agent.files.FileScanner.Stat;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 
 /**
@@ -16,8 +14,6 @@ import java.util.List;
  * reads or writes. He need not own it for that: he can move a link of root's, or a folder that holds one, wherever he may write.
  */
 final class Symlinks {
-    /** On one path, as in Linux. */
-    static final int MOST = 40;
 
     private static final byte[] ROOT = {'/'};
     private static final int STICKY = 01000;
@@ -56,48 +52,43 @@ final class Symlinks {
      * @throws JobFailed when it leads anywhere else
      */
     static Path realSource(Path named, FileScanner scanner) throws IOException {
-        Deque<Path> names = new ArrayDeque<>();
-        push(names, named);
         List<Doubt> doubts = new ArrayList<>();
         Path at = named.getRoot();
-        boolean guarded = true;
-        int links = 0;
-        while (!names.isEmpty()) {
-            Path next = at.resolve(names.pop()).normalize();
-            Stat folder = stat(scanner, at);
-            Stat entry = stat(scanner, next);
-            guarded &= isGuarded(folder, entry);
-            if (entry.type() != ManifestEntry.Type.SYMLINK) {
-                at = next;
-                continue;
+        Path next = at;
+        try (PathWalk walk = new PathWalk(PathBytes.of(named))) {
+            while (!walk.names().isEmpty()) {
+                byte[] name = walk.names().pop();
+                next = child(at, name);
+                Stat entry = scanner.stat(walk.folder(), name);
+                boolean guarded = walk.isGuardedTo(entry);
+                if (entry.type() != ManifestEntry.Type.SYMLINK) {
+                    if (!walk.names().isEmpty()) {
+                        walk.enter(name);
+                    }
+                    at = next;
+                    continue;
+                }
+                if (at.startsWith(Volume.MOUNTS)) {
+                    throw new JobFailed(
+                            "The source leads through the symlink "
+                                    + next.getFileName()
+                                    + " of its volume; nothing was backed up. Name the real folder");
+                }
+                if (walk.isEndless()) {
+                    throw new JobFailed(
+                            "Source "
+                                    + named
+                                    + " leads through symlinks without end; nothing was backed up");
+                }
+                if (!guarded || !isOurs(entry)) {
+                    doubts.add(new Doubt(next, entry, walk.stat()));
+                }
+                if (walk.follow(name)) {
+                    at = named.getRoot();
+                }
             }
-            if (at.startsWith(Volume.MOUNTS)) {
-                throw new JobFailed(
-                        "The source leads through the symlink "
-                                + next.getFileName()
-                                + " of its volume; nothing was backed up. Name the real folder");
-            }
-            if (++links > MOST) {
-                throw new JobFailed(
-                        "Source "
-                                + named
-                                + " leads through symlinks without end; nothing was backed up");
-            }
-            if (!guarded || !isOurs(entry)) {
-                doubts.add(new Doubt(next, entry, folder));
-            }
-            byte[] leadsTo = inFolder(next, Posix::readlinkat);
-            push(
-                    names,
-                    PathBytes.path(
-                            ByteBuffer.allocate(1 + leadsTo.length)
-                                    .put(ROOT)
-                                    .put(leadsTo)
-                                    .array()));
-            if (leadsTo.length > 0 && leadsTo[0] == '/') {
-                at = named.getRoot();
-                guarded = true;
-            }
+        } catch (Posix.Failure e) {
+            throw FileScanner.asOfTheJdk(e, PathBytes.of(next));
         }
         Stat end = stat(scanner, at);
         for (Doubt doubt : doubts) {
@@ -114,33 +105,23 @@ final class Symlinks {
         return at;
     }
 
-    private static void push(Deque<Path> names, Path path) {
-        for (int i = path.getNameCount() - 1; i >= 0; i--) {
-            names.push(path.getName(i));
-        }
-    }
-
-    private static Stat stat(FileScanner scanner, Path path) throws IOException {
-        return inFolder(path, scanner::stat);
-    }
-
-    private interface Look<T> {
-        T at(int folder, byte[] name) throws IOException;
-    }
-
-    /** By the path alone, a folder on the way could be a symlink for just that moment. */
-    private static <T> T inFolder(Path real, Look<T> look) throws IOException {
+    /** By the path itself: where a folder is moved during a walk, {@code ..} leads the walk elsewhere. */
+    private static Stat stat(FileScanner scanner, Path real) throws IOException {
         Path above = real.getParent();
         try {
             int folder = openReal(above == null ? ROOT : PathBytes.of(above), STEP);
             try {
-                return look.at(folder, above == null ? ROOT : PathBytes.name(real));
+                return scanner.stat(folder, above == null ? ROOT : PathBytes.name(real));
             } finally {
                 Posix.close(folder);
             }
         } catch (Posix.Failure e) {
             throw FileScanner.asOfTheJdk(e, PathBytes.of(real));
         }
+    }
+
+    private static Path child(Path folder, byte[] name) {
+        return PathBytes.path(Bytes.concat(PathBytes.of(folder), ROOT, name)).normalize();
     }
 
     /**
@@ -150,18 +131,11 @@ final class Symlinks {
      * @return its descriptor; the caller closes it
      */
     static int openReal(byte[] real, int flags) throws Posix.Failure {
-        int at = Posix.openat(Posix.AT_FDCWD, ROOT, STEP, 0);
-        try {
-            Deque<byte[]> names = new ArrayDeque<>();
-            TargetFolders.addNames(names, real);
-            for (byte[] name : names) {
-                int next = Posix.openat(at, name, STEP, 0);
-                Posix.close(at);
-                at = next;
+        try (PathWalk walk = new PathWalk(real)) {
+            for (byte[] name : walk.names()) {
+                walk.enter(name);
             }
-            return Posix.openat(at, TargetFolders.utf8("."), flags, 0);
-        } finally {
-            Posix.close(at);
+            return walk.open(flags);
         }
     }
 }

@@ -4,7 +4,6 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.function.Supplier;
@@ -56,19 +55,21 @@ final class TargetFolders extends OpenFolders {
 
     /** The same, and tells {@code route} where the path leads, also when its end is missing. */
     static int openTarget(byte[] path, boolean makes, TargetRoute route) throws IOException {
-        Deque<byte[]> names = new ArrayDeque<>();
-        addNames(names, path);
-        int links = 0;
-        boolean guarded = true;
-        int at = openRoot();
-        try {
+        PathWalk walk = new PathWalk(path);
+        Deque<byte[]> names = walk.names();
+        boolean wasInVolume = false;
+        try (walk) {
             while (!names.isEmpty()) {
                 byte[] name = names.element();
-                FileScanner.Stat stat = makes ? statOrMake(at, name, route) : Posix.stat(at, name);
+                FileScanner.Stat stat =
+                        makes
+                                ? statOrMake(walk.folder(), name, route)
+                                : Posix.stat(walk.folder(), name);
                 names.pop();
-                guarded &= Symlinks.isGuarded(Posix.fstat(at, HERE), stat) && !route.isInVolume();
+                wasInVolume |= route.isInVolume();
+                boolean guarded = walk.isGuardedTo(stat) && !wasInVolume;
                 if (stat.type() == ManifestEntry.Type.SYMLINK) {
-                    if (!guarded || !Symlinks.isOurs(stat) || ++links > Symlinks.MOST) {
+                    if (!guarded || !Symlinks.isOurs(stat) || walk.isEndless()) {
                         throw new JobFailed(
                                 "Target "
                                         + PathBytes.text(path)
@@ -81,32 +82,17 @@ final class TargetFolders extends OpenFolders {
                                                 : ", in a place that other users can change")
                                         + "; nothing was restored. Name the folder that is meant");
                     }
-                    byte[] leadsTo = Posix.readlinkat(at, name);
-                    boolean absolute = leadsTo.length > 0 && leadsTo[0] == '/';
-                    route.follow(absolute);
-                    if (absolute) {
-                        Posix.close(at);
-                        at = openRoot();
-                    }
-                    addNames(names, leadsTo);
+                    route.follow(walk.follow(name));
                 } else {
-                    int next = Posix.openat(at, name, Symlinks.STEP, 0);
-                    Posix.close(at);
-                    at = next;
+                    walk.enter(name);
                     route.enter(name);
                 }
             }
-            return Posix.openat(at, utf8("."), Posix.O_DIRECTORY, 0);
+            return walk.open(Posix.O_DIRECTORY);
         } catch (Posix.Failure e) {
             names.forEach(route::enter);
             throw e;
-        } finally {
-            Posix.close(at);
         }
-    }
-
-    private static int openRoot() throws Posix.Failure {
-        return Posix.openat(Posix.AT_FDCWD, utf8("/"), Symlinks.STEP, 0);
     }
 
     private static FileScanner.Stat statOrMake(int folder, byte[] name, TargetRoute route)
