@@ -23,6 +23,8 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>catalog-replica</artifactId></dependency>
+    <!-- On no program's class path: it is copied to dist/grid, where the member of a pool finds it. -->
+    <dependency><groupId>io.holdfast</groupId><artifactId>site-grid</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http-server-netty</artifactId></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-jackson-databind</artifactId></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-management</artifactId></dependency>
@@ -97,6 +99,18 @@
             <configuration>
               <outputDirectory>${project.build.directory}/dist/lib</outputDirectory>
               <includeScope>runtime</includeScope>
+              <overWriteSnapshots>true</overWriteSnapshots>
+            </configuration>
+          </execution>
+          <execution>
+            <id>grid</id>
+            <phase>package</phase>
+            <goals><goal>copy-dependencies</goal></goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}/dist/grid</outputDirectory>
+              <includeArtifactIds>site-grid,ignite-core,ignite-commons,ignite-binary-api,ignite-binary-impl,ignite-grid-unsafe,cache-api</includeArtifactIds>
+              <stripVersion>true</stripVersion>
+              <overWriteReleases>true</overWriteReleases>
               <overWriteSnapshots>true</overWriteSnapshots>
             </configuration>
           </execution>

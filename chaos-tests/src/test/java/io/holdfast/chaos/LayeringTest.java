@@ -50,6 +50,8 @@ class LayeringTest {
                     Set.of("standard", "chunk", "modeswitch", "agent"),
                     "catalog",
                     Set.of("standard", "chunk", "modeswitch", "agent"),
+                    "grid",
+                    Set.of("standard", "agent"),
                     "node",
                     Set.of("standard", "chunk", "modeswitch", "agent", "replication", "catalog"),
                     "portal",
@@ -164,6 +166,7 @@ class LayeringTest {
                 "agent",
                 "replication",
                 "catalog",
+                "grid",
                 "node",
                 "portal"
             })
@@ -364,6 +367,17 @@ class LayeringTest {
                 .dependOnClassesThat(resideInAnyPackage("software.amazon..", in("objectstore")))
                 .because(
                         "agents do not get the SDK, and a server without a bucket loads none of it")
+                .check(product);
+    }
+
+    @Test
+    void igniteHasOneHome() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage(in("grid"))
+                .should()
+                .dependOnClassesThat(resideInAnyPackage("org.apache.ignite..", in("grid")))
+                .because("it is on no class path, and a server without a pool loads none of it")
                 .check(product);
     }
 

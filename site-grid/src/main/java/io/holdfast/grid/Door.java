@@ -1,0 +1,112 @@
+package io.holdfast.grid;
+
+import io.holdfast.agent.Alarms;
+import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.agent.tls.TlsMaterial;
+import java.net.Socket;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509ExtendedTrustManager;
+
+/**
+ * Lets in the storages that the record names as this pool's members, at both ends of each connection, and nobody else: no agent,
+ * no node, no storage of the other site. It remembers whom, because connections outlive a revocation. Thread-safe.
+ */
+final class Door extends X509ExtendedTrustManager {
+    private final TlsMaterial tls;
+    private final Predicate<String> isMember;
+    private final X509ExtendedTrustManager storages;
+    private final Set<List<X509Certificate>> admitted = ConcurrentHashMap.newKeySet();
+
+    Door(TlsMaterial tls, Predicate<String> isMember, Alarms alarms) {
+        this.tls = tls;
+        this.isMember = isMember;
+        this.storages = tls.trustManager(Set.of(PeerIdentity.STORAGE), alarms);
+    }
+
+    /** A new one: no session of an earlier door is resumed through it. */
+    SSLContext context() {
+        try {
+            SSLContext context = SSLContext.getInstance("TLSv1.3");
+            context.init(
+                    new KeyManager[] {tls.keyManager()},
+                    new TrustManager[] {this},
+                    new SecureRandom());
+            return context;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("This JDK cannot speak TLS 1.3", e);
+        }
+    }
+
+    /** Why somebody who was let in would not be now. */
+    Optional<String> regret() {
+        for (List<X509Certificate> chain : admitted) {
+            try {
+                requireMember(tls.judge(chain));
+            } catch (CertificateException e) {
+                return Optional.of(String.valueOf(e.getMessage()));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private void requireMember(PeerIdentity peer) throws CertificateException {
+        if (!isMember.test(peer.id())) {
+            throw new CertificateException("Storage " + peer.id() + " is no member of this pool");
+        }
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type)
+            throws CertificateException {
+        storages.checkClientTrusted(chain, type);
+        requireMember(PeerIdentity.from(chain[0]));
+        admitted.add(List.of(chain));
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
+            throws CertificateException {
+        checkClientTrusted(chain, type);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+            throws CertificateException {
+        checkClientTrusted(chain, type);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type)
+            throws CertificateException {
+        checkClientTrusted(chain, type);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
+            throws CertificateException {
+        checkClientTrusted(chain, type);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+            throws CertificateException {
+        checkClientTrusted(chain, type);
+    }
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+        return new X509Certificate[0];
+    }
+}

@@ -1,0 +1,261 @@
+package io.holdfast.grid;
+
+import io.holdfast.agent.Alarms;
+import io.holdfast.agent.grid.Grid;
+import io.holdfast.agent.tls.TlsMaterial;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLSocket;
+import org.apache.ignite.Ignite;
+import org.apache.ignite.Ignition;
+import org.apache.ignite.cluster.ClusterNode;
+import org.apache.ignite.configuration.IgniteConfiguration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps an Ignite node running. Such a node holds nothing, so whatever is wrong with it, it is stopped and a new one joins: when
+ * it has failed, when the others have dropped it, when somebody whom it let in belongs no more, and when the grid is split. Ignite
+ * never joins two grids again; here, who can reach a member of a lower name than any in its own grid goes over to that one.
+ */
+final class IgniteGrid implements Grid {
+    private static final Logger LOG = LoggerFactory.getLogger(IgniteGrid.class);
+    private static final Duration LOOK = Duration.ofSeconds(1);
+    private static final int KNOCK_MILLIS = 1_000;
+
+    /** For so many looks a member may be there and not in the grid: it is joining. Doubles each time that it was in vain. */
+    private static final int PATIENCE = 5;
+
+    private static final int MOST_PATIENCE = 80;
+
+    private final TlsMaterial tls;
+    private final String self;
+    private final Path work;
+    private final Answers answers;
+    private final Alarms alarms;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final Thread keeper = Thread.ofPlatform().name("grid").daemon().unstarted(this::keep);
+    private volatile SortedMap<String, String> hosts;
+    private volatile @Nullable Ignite ignite;
+
+    // The keeper's own.
+    private int patience = PATIENCE;
+    private String trouble = "";
+
+    IgniteGrid(
+            TlsMaterial tls, Map<String, String> hosts, Path work, Answers answers, Alarms alarms) {
+        this.tls = tls;
+        this.self = tls.identity().id();
+        this.hosts = new TreeMap<>(hosts);
+        this.work = work;
+        this.answers = answers;
+        this.alarms = alarms;
+    }
+
+    IgniteGrid start() {
+        keeper.setContextClassLoader(IgniteGrid.class.getClassLoader());
+        keeper.start();
+        return this;
+    }
+
+    @Override
+    public void members(Map<String, String> newHosts) {
+        hosts = new TreeMap<>(newHosts);
+    }
+
+    private void keep() {
+        do {
+            try {
+                LOG.info("The grid is left: {}", live());
+            } catch (IOException | RuntimeException e) {
+                Throwable cause = e;
+                while (cause.getCause() != null) {
+                    cause = cause.getCause();
+                }
+                if (!trouble.equals(cause.getClass().getName()) && closed.getCount() > 0) {
+                    LOG.warn(
+                            "The pool's grid does not start at ports {} and {}, and is tried again: {}",
+                            PORT,
+                            PORT + 1,
+                            cause.toString());
+                }
+                trouble = cause.getClass().getName();
+                LOG.debug("In full", e);
+                var _ = rests(LOOK.multipliedBy(PATIENCE));
+            }
+        } while (closed.getCount() > 0);
+    }
+
+    /** The life of one Ignite node. @return why it has ended */
+    private String live() throws IOException {
+        Door door = new Door(tls, member -> hosts.containsKey(member), alarms);
+        AtomicReference<@Nullable String> failure = new AtomicReference<>();
+        IgniteConfiguration settings =
+                Settings.of(
+                        self,
+                        () -> hosts,
+                        Files.createDirectories(work),
+                        door.context(),
+                        failure::set);
+        try (Ignite node = Ignition.start(settings)) {
+            node.cluster().nodeLocalMap().put(Question.ANSWERS, answers);
+            ignite = node;
+            trouble = "";
+            Set<String> told = Set.of();
+            for (int apart = 0; rests(LOOK); ) {
+                Optional<String> why = Optional.ofNullable(failure.get()).or(door::regret);
+                if (why.isPresent()) {
+                    return why.get();
+                }
+                Set<String> present = present();
+                if (!present.equals(told)) {
+                    LOG.info("The grid has {} of {}", present, hosts.keySet());
+                    told = present;
+                }
+                patience = present.containsAll(hosts.keySet()) ? PATIENCE : patience;
+                boolean split =
+                        hosts.headMap(Collections.min(present)).values().stream()
+                                .anyMatch(this::letsIn);
+                apart = split ? apart + 1 : 0;
+                if (apart > patience) {
+                    patience = Math.min(2 * patience, MOST_PATIENCE);
+                    return "it is split, and this member goes over to the other part";
+                }
+            }
+            return "this storage needs it no more";
+        } finally {
+            ignite = null;
+        }
+    }
+
+    /** Whether a member's grid is there, and takes this one's certificate: who refuses it says so at once. */
+    private boolean letsIn(String host) {
+        Door door = new Door(tls, member -> hosts.containsKey(member), alarms);
+        try (SSLSocket socket = (SSLSocket) door.context().getSocketFactory().createSocket()) {
+            socket.connect(new InetSocketAddress(host, PORT), KNOCK_MILLIS);
+            socket.setSoTimeout(KNOCK_MILLIS);
+            socket.startHandshake();
+            try {
+                return socket.getInputStream().read() >= 0;
+            } catch (SocketTimeoutException waitsForUs) {
+                return true;
+            }
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** @return false when it is closed */
+    private boolean rests(Duration time) {
+        try {
+            return !closed.await(time.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            return false;
+        }
+    }
+
+    private Map<String, ClusterNode> nodes(@Nullable Ignite node) {
+        Map<String, ClusterNode> nodes = new TreeMap<>();
+        try {
+            if (node != null) {
+                node.cluster()
+                        .nodes()
+                        .forEach(one -> nodes.put(one.consistentId().toString(), one));
+            }
+        } catch (IllegalStateException stopping) {
+            LOG.trace("The grid is just being left", stopping);
+        }
+        nodes.keySet().retainAll(hosts.keySet());
+        return nodes;
+    }
+
+    @Override
+    public Set<String> present() {
+        Set<String> present = new TreeSet<>(nodes(ignite).keySet());
+        present.add(self);
+        return present;
+    }
+
+    @Override
+    public CompletableFuture<byte[]> ask(String member, byte[] question, Duration limit) {
+        return reply(member, question, limit)
+                .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
+                .handle((reply, failure) -> {
+                    try {
+                        if (failure != null) {
+                            throw new IOException(
+                                    failure.getMessage() == null
+                                            ? "too late"
+                                            : failure.getMessage(),
+                                    failure);
+                        }
+                        return Question.answer(reply);
+                    } catch (IOException e) {
+                        throw new CompletionException(
+                                new IOException(
+                                        "Storage "
+                                                + member
+                                                + " has not answered: "
+                                                + e.getMessage(),
+                                        e));
+                    }
+                });
+    }
+
+    private CompletableFuture<byte[]> reply(String member, byte[] question, Duration limit) {
+        if (member.equals(self)) {
+            return new Question(question).answeredBy(answers);
+        }
+        CompletableFuture<byte[]> reply = new CompletableFuture<>();
+        // Ignite connects on the thread that asks, and waits for a member that stands still.
+        Thread.startVirtualThread(() -> {
+            try {
+                Ignite node = ignite;
+                ClusterNode there = nodes(node).get(member);
+                if (node == null || there == null) {
+                    throw new IOException(
+                            "it is not in the grid; are ports "
+                                    + PORT
+                                    + " and "
+                                    + (PORT + 1)
+                                    + " open?");
+                }
+                reply.complete(
+                        node.compute(node.cluster().forNode(there))
+                                .withNoFailover()
+                                .withTimeout(limit.toMillis())
+                                .call(new Question(Question.requireSmall(question))));
+            } catch (IOException | RuntimeException e) {
+                reply.completeExceptionally(e);
+            }
+        });
+        return reply;
+    }
+
+    @Override
+    public void close() {
+        closed.countDown();
+        try {
+            var _ = keeper.join(Duration.ofSeconds(10));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

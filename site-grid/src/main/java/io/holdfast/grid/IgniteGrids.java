@@ -1,0 +1,51 @@
+package io.holdfast.grid;
+
+import io.holdfast.agent.Alarms;
+import io.holdfast.agent.grid.Grid;
+import io.holdfast.agent.grid.Grids;
+import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.standard.PoolMap;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.apache.ignite.cache.affinity.rendezvous.RendezvousAffinityFunction;
+import org.apache.ignite.cluster.ClusterNode;
+import org.apache.ignite.internal.cluster.DetachedClusterNode;
+
+/** Apache Ignite as the engine: its rendezvous function shares out partitions, and its compute grid runs questions. */
+public final class IgniteGrids implements Grids {
+    /** For the service loader. */
+    public IgniteGrids() {
+        Preparation.once();
+    }
+
+    /** It is given the members that the record names, never those that a grid sees. */
+    @Override
+    public PoolMap.Placer placer() {
+        return names -> {
+            RendezvousAffinityFunction affinity =
+                    new RendezvousAffinityFunction(false, PoolMap.PARTITIONS);
+            List<ClusterNode> nodes =
+                    names.stream()
+                            .sorted()
+                            .<ClusterNode>map(name -> new DetachedClusterNode(name, Map.of()))
+                            .toList();
+            return IntStream.range(0, PoolMap.PARTITIONS)
+                    .mapToObj(partition ->
+                            affinity.assignPartition(partition, nodes, 0, null).getFirst())
+                    .map(owner -> names.indexOf((String) owner.consistentId()))
+                    .toList();
+        };
+    }
+
+    @Override
+    public Grid start(
+            TlsMaterial storage,
+            Map<String, String> hosts,
+            Path work,
+            Grid.Answers answers,
+            Alarms alarms) {
+        return new IgniteGrid(storage, hosts, work, answers, alarms).start();
+    }
+}

@@ -1,0 +1,106 @@
+package io.holdfast.grid;
+
+import org.apache.ignite.spi.metric.noop.NoopMetricExporterSpi;
+import io.holdfast.agent.Listening;
+import io.holdfast.agent.grid.Grid;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.apache.ignite.configuration.DataRegionConfiguration;
+import org.apache.ignite.configuration.DataStorageConfiguration;
+import org.apache.ignite.configuration.IgniteConfiguration;
+import org.apache.ignite.configuration.SystemDataRegionConfiguration;
+import org.apache.ignite.plugin.segmentation.SegmentationPolicy;
+import org.apache.ignite.spi.communication.tcp.TcpCommunicationSpi;
+import org.apache.ignite.spi.discovery.tcp.TcpDiscoverySpi;
+import org.apache.ignite.spi.discovery.tcp.ipfinder.vm.TcpDiscoveryVmIpFinder;
+
+/** An Ignite node with two ports, no cache, nothing on disk that counts, and no say over its process. */
+final class Settings {
+    private static final long REGION_BYTES = 16 << 20;
+
+    private Settings() {}
+
+    /**
+     * @param hosts of all members, by name, whenever they are asked for
+     * @param failed is told when the node cannot go on
+     */
+    static IgniteConfiguration of(
+            String self,
+            Supplier<SortedMap<String, String>> hosts,
+            Path work,
+            SSLContext door,
+            Consumer<String> failed) {
+        String host = hosts.get().getOrDefault(self, "localhost");
+        TcpCommunicationSpi communication = new TcpCommunicationSpi();
+        communication.setLocalPort(Grid.PORT + 1);
+        communication.setLocalPortRange(0);
+        communication.setSelectorsCount(1);
+        communication.setMessageQueueLimit(64);
+        Strangers strangers = new Strangers(communication);
+        SSLContext tls = strangers.around(door);
+        TcpDiscoverySpi discovery =
+                new TcpDiscoverySpi() {
+                    // By name, where Ignite would shuffle them: of two grids, everybody joins the
+                    // same.
+                    @Override
+                    protected Collection<InetSocketAddress> resolvedAddresses() {
+                        return hosts.get().entrySet().stream()
+                                .filter(member -> !member.getKey().equals(self))
+                                .map(Map.Entry::getValue)
+                                .map(other -> new InetSocketAddress(other, Grid.PORT))
+                                .toList();
+                    }
+                };
+        discovery
+                .setLocalPort(Grid.PORT)
+                .setLocalPortRange(0)
+                .setJoinTimeout(30_000)
+                .setIpFinder(new TcpDiscoveryVmIpFinder(true));
+        discovery.addIncomeConnectionListener(strangers::greet);
+        return new IgniteConfiguration()
+                .setIgniteInstanceName(self + "@" + host)
+                .setConsistentId(self)
+                .setLocalHost(Listening.host(host))
+                .setAddressResolver(bound -> List.of(new InetSocketAddress(host, bound.getPort())))
+                .setMetricExporterSpi(new NoopMetricExporterSpi())
+                .setWorkDirectory(work.toAbsolutePath().toString())
+                .setClassLoader(Settings.class.getClassLoader())
+                .setGridLogger(new IgniteLog())
+                .setDiscoverySpi(discovery)
+                .setCommunicationSpi(communication)
+                .setSslContextFactory(() -> tls)
+                .setPeerClassLoadingEnabled(false)
+                .setConnectorConfiguration(null)
+                .setClientConnectorConfiguration(null)
+                .setSegmentationPolicy(SegmentationPolicy.USE_FAILURE_HANDLER)
+                .setSystemWorkerBlockedTimeout(0)
+                .setFailureHandler((_, failure) -> {
+                    failed.accept(failure.type().toString());
+                    return false;
+                })
+                .setMetricsLogFrequency(0)
+                .setMetricsUpdateFrequency(5_000)
+                .setMetricsHistorySize(1)
+                .setPublicThreadPoolSize(4)
+                .setSystemThreadPoolSize(2)
+                .setStripedPoolSize(1)
+                .setDataStreamerThreadPoolSize(1)
+                .setDataStorageConfiguration(
+                        new DataStorageConfiguration()
+                                .setSystemDataRegionConfiguration(
+                                        new SystemDataRegionConfiguration()
+                                                .setInitialSize(REGION_BYTES)
+                                                .setMaxSize(REGION_BYTES))
+                                .setDefaultDataRegionConfiguration(
+                                        new DataRegionConfiguration()
+                                                .setInitialSize(REGION_BYTES)
+                                                .setMaxSize(REGION_BYTES)));
+    }
+}

@@ -1,0 +1,258 @@
+package io.holdfast.grid;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.holdfast.agent.grid.Grid;
+import io.holdfast.agent.grid.Grids;
+import io.holdfast.agent.pki.CertificateAuthority;
+import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.agent.tls.TlsMaterial;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import org.apache.ignite.Ignite;
+import org.apache.ignite.IgniteException;
+import org.apache.ignite.Ignition;
+import org.apache.ignite.lang.IgniteRunnable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Real Ignite nodes in this process, each on a loopback address of its own. */
+@Tag("slow")
+@Tag("seldom")
+class IgniteGridTest {
+    private static final Duration YEAR = Duration.ofDays(365);
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final String A = "127.94.0.1";
+    private static final Map<String, String> TWO = Map.of("a", A, "b", "127.94.0.2");
+    private static final Map<String, String> THREE =
+            Map.of("a", A, "b", "127.94.0.2", "c", "127.94.0.3");
+    private static volatile boolean ran;
+
+    private final CertificateAuthority issuer = issuer();
+    private final List<Grid> grids = new ArrayList<>();
+    private final List<String> alarms = new CopyOnWriteArrayList<>();
+    @TempDir Path folder;
+
+    private static CertificateAuthority issuer() {
+        return CertificateAuthority.createRoot(
+                        UUID.randomUUID(), YEAR, InstantSource.system(), new SecureRandom())
+                .createIssuing("local", YEAR);
+    }
+
+    private TlsMaterial identity(String role, String id) throws Exception {
+        return TlsMaterial.of(issuer.enrol(role, id, YEAR, List.of()), InstantSource.system());
+    }
+
+    private Grid start(String name, Map<String, String> hosts) throws Exception {
+        return start(identity(PeerIdentity.STORAGE, name), hosts);
+    }
+
+    private Grid start(TlsMaterial tls, Map<String, String> hosts) throws Exception {
+        String name = tls.identity().id();
+        Grid.Answers answers =
+                question -> {
+                    if (question.length == 0) {
+                        throw new IOException("nothing was asked");
+                    }
+                    return (name + " heard " + new String(question, UTF_8)).getBytes(UTF_8);
+                };
+        Grid grid =
+                Grids.load()
+                        .start(
+                                tls,
+                                hosts,
+                                folder.resolve(name),
+                                answers,
+                                (who, _, _) -> alarms.add(who));
+        grids.add(grid);
+        return grid;
+    }
+
+    @AfterEach
+    void close() {
+        grids.forEach(Grid::close);
+    }
+
+    private static String ask(Grid grid, String member) {
+        return grid.ask(member, "you".getBytes(UTF_8), LIMIT)
+                .handle((said, failure) ->
+                        failure == null ? new String(said, UTF_8) : failure.getMessage())
+                .join();
+    }
+
+    private static void await(Callable<Boolean> wish) throws Exception {
+        for (long end = System.nanoTime() + LIMIT.toNanos(); !wish.call(); ) {
+            assertThat(System.nanoTime() - end).as("waited in vain").isNegative();
+            Thread.sleep(100);
+        }
+    }
+
+    private static void awaitAnswer(Grid grid, String member) throws Exception {
+        await(() -> ask(grid, member).equals(member + " heard you"));
+    }
+
+    @Test
+    void partsThatBeganApartBecomeOneAndAnswerWhereTheyAre() throws Exception {
+        Grid a = start("a", Map.of("a", A));
+        Grid b = start("b", Map.of("b", THREE.get("b"), "c", THREE.get("c")));
+        Grid c = start("c", Map.of("b", THREE.get("b"), "c", THREE.get("c")));
+        awaitAnswer(b, "c");
+        assertThat(ask(b, "a")).contains("Storage a has not answered: it is not in the grid");
+
+        grids.forEach(grid -> grid.members(THREE));
+        await(() -> a.present().equals(THREE.keySet()));
+        awaitAnswer(a, "b");
+        awaitAnswer(c, "a");
+        assertThat(ask(c, "c")).isEqualTo("c heard you");
+        assertThatThrownBy(() -> c.ask("a", new byte[0], LIMIT).get())
+                .hasMessageContaining("nothing was asked");
+        assertThatThrownBy(() -> c.ask("a", new byte[Grid.MAX_BYTES + 1], LIMIT).get())
+                .hasMessageContaining("more than a grid carries");
+
+        a.close();
+        await(() -> !c.present().contains("a"));
+        awaitAnswer(start("a", THREE), "c");
+        assertThat(alarms).isEmpty();
+    }
+
+    @Test
+    void whoIsRevokedLosesTheConnectionsThatHeHas() throws Exception {
+        TlsMaterial own = identity(PeerIdentity.STORAGE, "a");
+        Grid a = start(own, TWO);
+        Grid b = start("b", TWO);
+        awaitAnswer(b, "a");
+        Instant later = Instant.now().plusSeconds(60);
+        own.obey(subject -> Optional.of(later).filter(_ -> subject.equals("storage/b")));
+        await(() -> !b.present().contains("a") && !a.present().contains("b"));
+        assertThat(ask(b, "a")).contains("has not answered");
+    }
+
+    @Test
+    void membersAloneGetInAndRunQuestionsAlone() throws Exception {
+        Set<Integer> before = ports();
+        Grid a = start("a", TWO);
+        start("b", TWO);
+        awaitAnswer(a, "b");
+        assertThat(ports())
+                .filteredOn(p -> !before.contains(p))
+                .containsOnly(Grid.PORT, Grid.PORT + 1);
+
+        SSLContext nobody = SSLContext.getInstance("TLS");
+        nobody.init(
+                null,
+                new javax.net.ssl.TrustManager[] {
+                    identity("agent", "x").trustManager(Set.of("storage"))
+                },
+                null);
+        for (int port : List.of(Grid.PORT, Grid.PORT + 1)) {
+            assertThat(getsIn(identity("storage", "b").sslContext(), port)).isTrue();
+            assertThat(getsIn(nobody, port)).as("without a certificate").isFalse();
+            assertThat(getsIn(identity("storage", "d1").sslContext(), port)).isFalse();
+            for (String role : List.of("agent", "node", "operator", "portal", "rehearsal")) {
+                assertThat(getsIn(identity(role, "b").sslContext(), port)).as(role).isFalse();
+            }
+            floodLeavesFew(port);
+        }
+        assertThat(alarms).anyMatch(who -> who.endsWith("/agent/b"));
+        awaitAnswer(a, "b");
+
+        Ignite node = Ignition.ignite("a@" + A);
+        assertThatThrownBy(() -> node.compute(node.cluster().forRemotes()).run(new Other()))
+                .isInstanceOf(IgniteException.class);
+        assertThat(ran).as("a class that is not listed was read").isFalse();
+    }
+
+    private static final class Other implements IgniteRunnable {
+        @Override
+        public void run() {
+            ran = true;
+        }
+    }
+
+    private static boolean getsIn(SSLContext tls, int port) {
+        try (SSLSocket socket = (SSLSocket) tls.getSocketFactory().createSocket(A, port)) {
+            socket.startHandshake();
+            socket.setSoTimeout(3_000);
+            return socket.getInputStream().read() >= 0;
+        } catch (SocketTimeoutException waitsForUs) {
+            return true;
+        } catch (IOException refused) {
+            return false;
+        }
+    }
+
+    /** Of many who say nothing, most are closed while the last one still is open: no time limit has done that. */
+    private static void floodLeavesFew(int port) throws Exception {
+        List<Socket> flood = new ArrayList<>();
+        try {
+            for (int n = 0; n < 3 * Strangers.MOST; n++) {
+                flood.add(new Socket(A, port));
+            }
+            await(() ->
+                    flood.stream().filter(IgniteGridTest::isOpen).count() <= Strangers.MOST + 1);
+            assertThat(flood).anyMatch(IgniteGridTest::isOpen);
+        } finally {
+            for (Socket socket : flood) {
+                socket.close();
+            }
+        }
+    }
+
+    private static boolean isOpen(Socket socket) {
+        try {
+            socket.setSoTimeout(1);
+            socket.getInputStream().readAllBytes();
+            return false;
+        } catch (SocketTimeoutException e) {
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** All that this process listens at, by TCP or UDP. */
+    private static Set<Integer> ports() throws IOException {
+        Set<String> own = new java.util.HashSet<>();
+        for (java.io.File fd : new java.io.File("/proc/self/fd").listFiles()) {
+            try {
+                own.add(Files.readSymbolicLink(fd.toPath()).toString());
+            } catch (IOException closedMeanwhile) {
+                // Then it listens no more.
+            }
+        }
+        Set<Integer> ports = new java.util.HashSet<>();
+        for (String table : List.of("tcp", "tcp6", "udp", "udp6")) {
+            Path file = Path.of("/proc/self/net", table);
+            for (String line : Files.exists(file) ? Files.readAllLines(file) : List.<String>of()) {
+                String[] words = line.strip().split("\\s+");
+                if (own.contains("socket:[" + words[9] + "]")
+                        && (table.startsWith("udp") || words[3].equals("0A"))) {
+                    ports.add(HexFormat.fromHexDigits(words[1].split(":")[1]));
+                }
+            }
+        }
+        return ports;
+    }
+}
