@@ -131,6 +131,16 @@ public interface ChunkStore extends AutoCloseable {
         return inventory().stream().filter(t -> t.kind() == FrameKind.PIECE).toList();
     }
 
+    /** The first {@code most} of {@link #pieces} after a position. */
+    default List<Tailed> pieces(LogPosition from, int most) throws IOException {
+        return pieces().stream().filter(t -> t.after().compareTo(from) > 0).limit(most).toList();
+    }
+
+    /** The pool that it belongs to, as it is at any time. */
+    default Pooling pooling() {
+        return Pooling.NONE;
+    }
+
     /** What the store holds now. */
     Usage usage();
 

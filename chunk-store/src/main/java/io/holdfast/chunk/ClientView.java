@@ -1,5 +1,6 @@
 package io.holdfast.chunk;
 
+import org.jspecify.annotations.Nullable;
 import io.holdfast.chunk.gc.FrameSet;
 import io.holdfast.chunk.gc.Reach;
 import io.holdfast.chunk.gc.Waiting;
@@ -58,6 +59,9 @@ public final class ClientView {
             return Frame.parse(frame, 0, frame.length).children();
         }
 
+        /** Says that these will be read next: a store that has to fetch them does so with one question. */
+        default void ahead(List<ChunkId> ids) {}
+
         /** Changes whenever a frame was found damaged or was removed. */
         long generation();
     }
@@ -94,6 +98,11 @@ public final class ClientView {
         @Override
         public long generation() {
             return lent.generation();
+        }
+
+        @Override
+        public void ahead(List<ChunkId> ids) {
+            lent.ahead(ids);
         }
 
         @Override
@@ -138,6 +147,8 @@ public final class ClientView {
     private long provenAt;
     private boolean whole = true;
     private long generation;
+    private final boolean pooled;
+    private @Nullable NamedElsewhere elsewhere;
 
     /**
      * A view of the client's own.
@@ -146,6 +157,17 @@ public final class ClientView {
      *     passed over
      */
     public ClientView(Frames frames, List<ChunkId> pieces) {
+        this(frames, pieces, false);
+    }
+
+    /**
+     * As {@link #ClientView(Frames, List)}.
+     *
+     * @param pooled whether the session speaks to all members of a pool. Then a piece is made by {@link #prove}, and a chunk is
+     *     pinned only when it is asked for: each backup would else keep here what this member has handed over
+     */
+    public ClientView(Frames frames, List<ChunkId> pieces, boolean pooled) {
+        this.pooled = pooled;
         this.frames = frames;
         this.generation = frames.generation();
         this.provenAt = generation;
@@ -252,10 +274,19 @@ public final class ClientView {
         return List.of();
     }
 
+    /** This member's part of the proof that all below a root is in the views of a pool, and durable. */
+    public ShareProof.Answer prove(ChunkId root, ShareProof.Question question) throws IOException {
+        frames.sync();
+        synchronized (this) {
+            walk();
+            return ShareProof.walk(root, frames, this::knows, question);
+        }
+    }
+
     private List<ChunkId> lacking(ChunkId root) throws IOException {
         walk();
         // What the pieces reach was seen to be there; if something is not any more, look again.
-        boolean proven = whole && generation == frames.generation();
+        boolean proven = !pooled && whole && generation == frames.generation();
         int top = known(root);
         if (top < 0) {
             return List.of(root);
@@ -329,10 +360,15 @@ public final class ClientView {
 
     /** The numbers of those frames that the store holds, pinned; notes when it lacks one. */
     private int[] held(List<ChunkId> ids) {
-        int[] numbers = ids.stream().mapToInt(frames::number).toArray();
+        int[] numbers = ids.stream().mapToInt(this::walkedTo).toArray();
         int[] held = Arrays.stream(numbers).filter(n -> n >= 0).toArray();
         whole &= held.length == numbers.length;
         return held;
+    }
+
+    private int walkedTo(ChunkId id) {
+        int found = pooled ? frames.find(id) : -1;
+        return found >= 0 && frames.kind(found) == FrameKind.DATA ? found : frames.number(id);
     }
 
     /**
@@ -359,10 +395,7 @@ public final class ClientView {
         int place = frames.place(id);
         boolean reached;
         synchronized (this) {
-            reached =
-                    pieces.contains(id)
-                            || gone.contains(id)
-                            || place >= 0 && (readable.contains(place) || below.contains(place));
+            reached = isReached(id, place, content);
             if (!reached && !knows(place)) {
                 throw new StoreException.Missing("Chunk " + id + " is not in this store");
             }
@@ -381,6 +414,47 @@ public final class ClientView {
             }
         }
         return frame;
+    }
+
+    /** In a pool the reader has had most nodes from other members, so this one walks the pieces itself. */
+    private boolean isReached(ChunkId id, int place, boolean content) throws IOException {
+        if (pieces.contains(id)
+                || gone.contains(id)
+                || place >= 0 && (readable.contains(place) || below.contains(place))) {
+            return true;
+        }
+        if (!pooled) {
+            return false;
+        }
+        walk();
+        if (place >= 0 && below.contains(place)) {
+            return true;
+        }
+        if (!content) {
+            return false;
+        }
+        if (elsewhere == null) {
+            elsewhere = new NamedElsewhere(frames, below);
+        }
+        return elsewhere.contains(id);
+    }
+
+    /** Says what a restore will read next. Where the first of it is not here, all that is not is fetched at once. */
+    public void ahead(List<ChunkId> ids) throws IOException {
+        if (ids.isEmpty() || frames.find(ids.getFirst()) >= 0) {
+            return;
+        }
+        List<ChunkId> lacking = new ArrayList<>();
+        synchronized (this) {
+            for (ChunkId id : ids) {
+                if (frames.find(id) < 0
+                        && !pieces.contains(id)
+                        && isReached(id, frames.place(id), true)) {
+                    lacking.add(id);
+                }
+            }
+        }
+        frames.ahead(lacking);
     }
 
     private void mayRead(ChunkId child) {

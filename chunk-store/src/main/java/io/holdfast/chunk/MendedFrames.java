@@ -1,5 +1,6 @@
 package io.holdfast.chunk;
 
+import java.util.List;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -22,6 +23,15 @@ public final class MendedFrames extends ClientView.LentOn {
             return super.read(id);
         } catch (StoreException.Corrupt | StoreException.Missing damage) {
             return other(id, damage).orElseThrow(() -> damage);
+        }
+    }
+
+    @Override
+    public void ahead(List<ChunkId> ids) {
+        try {
+            var _ = mender.mend(ids);
+        } catch (IOException e) {
+            // Each is asked for again when it is read.
         }
     }
 

@@ -1,5 +1,7 @@
 package io.holdfast.chunk;
 
+import io.holdfast.chunk.ChunkStore.Tailed;
+import io.holdfast.chunk.ChunkStore.Usage;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;
@@ -66,6 +68,11 @@ public final class ReadOnlyView implements ChunkStore {
             public void appendPiece(byte[] frame) throws IOException {
                 throw readOnly();
             }
+
+            @Override
+            public byte[] read(ChunkId id) throws IOException {
+                return ReadOnlyView.this.read(id);
+            }
         };
     }
 
@@ -88,9 +95,19 @@ public final class ReadOnlyView implements ChunkStore {
     @Override
     public void release(UUID other) {}
 
+    /** In a pool, also what only the other members have. Never what only the other site has. */
     @Override
     public byte[] read(ChunkId id) throws IOException {
-        return store.read(id);
+        try {
+            return store.read(id);
+        } catch (StoreException.Missing e) {
+            return store.pooling().fromOthers(id).orElseThrow(() -> e);
+        }
+    }
+
+    @Override
+    public Pooling pooling() {
+        return store.pooling();
     }
 
     @Override

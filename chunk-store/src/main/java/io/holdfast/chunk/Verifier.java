@@ -328,6 +328,10 @@ public final class Verifier implements AutoCloseable {
             }
 
             boolean isWhole(ChunkId piece) throws IOException {
+                if (frames.find(piece) < 0) {
+                    hurt(piece); // every member of a pool has it
+                    return false;
+                }
                 boolean whole = reach(List.of(piece));
                 BitSet nodes = new BitSet();
                 while (!waiting.isEmpty()) {
@@ -354,6 +358,9 @@ public final class Verifier implements AutoCloseable {
             private boolean reach(List<ChunkId> ids) throws Stopped {
                 boolean whole = true;
                 for (ChunkId id : ids) {
+                    if (isElsewhere(id)) {
+                        continue;
+                    }
                     int number = frames.number(id);
                     if (number < 0) {
                         hurt(id);
@@ -389,7 +396,19 @@ public final class Verifier implements AutoCloseable {
             }
 
             private boolean anyBroken(List<ChunkId> ids) {
-                return ids.stream().mapToInt(frames::number).anyMatch(n -> n < 0 || broken.get(n));
+                return ids.stream()
+                        .filter(id -> !isElsewhere(id))
+                        .mapToInt(frames::number)
+                        .anyMatch(n -> n < 0 || broken.get(n));
+            }
+
+            /** Whether another member of the pool looks at it. */
+            private boolean isElsewhere(ChunkId id) {
+                if (!store.pooling().isElsewhere(id)) {
+                    return false;
+                }
+                int place = frames.place(id);
+                return place < 0 || frames.kind(place) == FrameKind.DATA;
             }
 
             /** Reads a frame. @return empty when it is hurt */

@@ -483,13 +483,13 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         PieceKey key = orders.key(order.hasGrant(), order.getGrant());
         ChunkId header;
         UUID job;
-        String storageId;
+
         try {
             PeerIdentity.currentIn(SERVERS, "listing a piece");
             epoch = check.accept(order.getContext()).epoch();
             TicketBody ticket = Tickets.read(order.getTicket());
             job = Wire.uuid(ticket.getJob(), "job id");
-            storageId = ticket.getStorage();
+
             Identifier input = Identifier.parse(order.getInput());
             Orders.requireDirection(input, "READ", "input of a list");
             storage = Orders.requireStorage(input, "input");
@@ -503,7 +503,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 .start(() -> {
                     try (RemoteStorage session =
                             RemoteStorage.open(
-                                    orders.client(storage, storageId, epoch),
+                                    orders.storage(storage, Tickets.read(order.getTicket()), epoch),
                                     job,
                                     order.getInput(),
                                     Purpose.RESTORE,

@@ -1,5 +1,8 @@
 package io.holdfast.agent;
 
+import io.holdfast.agent.storage.PoolClient;
+import io.holdfast.agent.storage.Storage;
+import io.holdfast.standard.PoolMap;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.Methods;
 import io.holdfast.agent.piece.JobStorage;
@@ -100,12 +103,12 @@ final class Orders {
                         ? methods.forSource(input).source(backup)
                         : StreamBackup.ofSeveral(backup, methods);
         String versions = versions(input);
-        String storageId = Tickets.read(order.getTicket()).getStorage();
+        TicketBody ticket = Tickets.read(order.getTicket());
         Work work =
                 monitor -> {
                     try (RemoteStorage session =
                             RemoteStorage.open(
-                                    client(storage, storageId, epoch),
+                                    storage(storage, ticket, epoch),
                                     id,
                                     order.getOutput(),
                                     Purpose.BACKUP,
@@ -176,13 +179,13 @@ final class Orders {
                                 key(what.hasGrant(), what.getGrant()),
                                 what),
                         method);
-        String storageId = Tickets.read(order.getTicket()).getStorage();
+        TicketBody ticket = Tickets.read(order.getTicket());
         long orderNanos = System.nanoTime();
         Work work =
                 monitor -> {
                     try (RemoteStorage session =
                             RemoteStorage.open(
-                                    client(storage, storageId, epoch),
+                                    storage(storage, ticket, epoch),
                                     id,
                                     order.getInput(),
                                     Purpose.RESTORE,
@@ -205,7 +208,7 @@ final class Orders {
         TicketBody ticket = Tickets.read(store.getTicket());
         Endpoint storage = requireStorage(Identifier.parse(store.getInput()), "input");
         return RemoteStorage.open(
-                client(storage, ticket.getStorage(), epoch),
+                storage(storage, ticket, epoch),
                 Wire.uuid(ticket.getJob(), "job id"),
                 store.getInput(),
                 Purpose.RESTORE,
@@ -217,7 +220,16 @@ final class Orders {
         return granted ? Grants.key(grant, options.tls()) : piece -> piece.open(options.keys());
     }
 
-    StorageClient client(Endpoint storage, String id, Epoch epoch) {
+    /** The storage of an order; or the pool that serves in its name, where the ticket has a map. */
+    Storage storage(Endpoint named, TicketBody ticket, Epoch epoch) {
+        return ticket.getPool().isEmpty()
+                ? client(named, ticket.getStorage(), epoch)
+                : new PoolClient(
+                        PoolMap.parse(ticket.getPool()),
+                        member -> client(member.endpoint(), member.node(), epoch));
+    }
+
+    private StorageClient client(Endpoint storage, String id, Epoch epoch) {
         return new StorageClient(
                 options.storage().apply(storage, id),
                 Wire.contexts(options.identity().cluster(), () -> epoch),

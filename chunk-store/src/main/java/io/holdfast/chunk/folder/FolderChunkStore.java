@@ -1,5 +1,9 @@
 package io.holdfast.chunk.folder;
 
+import io.holdfast.chunk.ChunkStore.Tailed;
+import io.holdfast.chunk.ChunkStore.Usage;
+import io.holdfast.chunk.Pooling;
+import io.holdfast.chunk.folder.PackHome.Stretch;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.ClosureProof;
@@ -114,6 +118,7 @@ public final class FolderChunkStore implements CollectedStore {
     private final News news = new News();
 
     private volatile @Nullable Mender mender;
+    private volatile Pooling pooling = Pooling.NONE;
 
     /**
      * Opens the store in {@code folder}, or makes one when the folder is absent or empty.
@@ -381,7 +386,20 @@ public final class FolderChunkStore implements CollectedStore {
     @Override
     public List<GcEffect> mark(GcEvent.Order order, Set<ChunkId> expired, EndedJobs ended)
             throws IOException {
-        return collector.mark(order, expired, ended);
+        Pooling.Marking marking = pooling.beforeMark(expired, ended);
+        return marking instanceof Pooling.Later later
+                ? List.of(new GcEffect.Wait(later.reasons()))
+                : collector.mark(order, expired, ended, marking);
+    }
+
+    /** Says who knows whether this store is a member of a pool. */
+    public void poolWith(Pooling pool) {
+        pooling = pool;
+    }
+
+    @Override
+    public Pooling pooling() {
+        return pooling;
     }
 
     /** Seals the tail first, and works on later packs before earlier ones. */
@@ -497,6 +515,22 @@ public final class FolderChunkStore implements CollectedStore {
         return index.pieces().stream()
                 .mapToObj(index::present)
                 .filter(Objects::nonNull)
+                .map(at -> tailed(at, home))
+                .toList();
+    }
+
+    @Override
+    public List<Tailed> pieces(LogPosition from, int most) {
+        int first = index.firstAfter(from);
+        int end = index.durable();
+        if (first >= end) {
+            return List.of();
+        }
+        return index.pieces().stream()
+                .filter(n -> n >= first && n < end)
+                .mapToObj(index::present)
+                .filter(Objects::nonNull)
+                .limit(most)
                 .map(at -> tailed(at, home))
                 .toList();
     }

@@ -1,5 +1,7 @@
 package io.holdfast.chunk.folder;
 
+import io.holdfast.chunk.Pooling;
+import java.util.Arrays;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClosureProof;
 import io.holdfast.chunk.CollectedStore;
@@ -155,17 +157,19 @@ final class FolderCollector {
     }
 
     /** One mark, from the order to the fossils. */
-    List<GcEffect> mark(GcEvent.Order order, Set<ChunkId> expired, EndedJobs ended)
+    List<GcEffect> mark(
+            GcEvent.Order order, Set<ChunkId> expired, EndedJobs ended, Pooling.Marking marking)
             throws IOException {
         beginWork();
         try {
-            return walk(order, expired, ended);
+            return walk(order, expired, ended, marking);
         } finally {
             endWork();
         }
     }
 
-    private List<GcEffect> walk(GcEvent.Order order, Set<ChunkId> expired, EndedJobs ended)
+    private List<GcEffect> walk(
+            GcEvent.Order order, Set<ChunkId> expired, EndedJobs ended, Pooling.Marking marking)
             throws IOException {
         long began = System.nanoTime();
         BitSet roots = new BitSet();
@@ -200,7 +204,11 @@ final class FolderCollector {
             }
             BitSet keptParts = new BitSet();
             parts.parts().forEach(part -> keptParts.set(part.frame(), !parts.isOver(part)));
-            Reach.from(roots, n -> children(n, true), reached);
+            if (marking instanceof Pooling.Shared shared) {
+                reachShare(roots, shared, reached);
+            } else {
+                Reach.from(roots, n -> children(n, true), reached);
+            }
             // After the whole pieces, so that what they share with others is checked.
             Reach.from(keptParts, n -> children(n, false), reached);
             Reach.from(pinned, n -> children(n, false), reached);
@@ -227,6 +235,25 @@ final class FolderCollector {
             step(new GcEvent.Emptied(fossils.empty(state.numbers())));
             return walked.effects();
         }
+    }
+
+    /** First below the pieces that are not handed over: a node that they share with others keeps all that it names. */
+    private void reachShare(BitSet roots, Pooling.Shared shared, BitSet reached)
+            throws IOException {
+        BitSet others = new BitSet();
+        roots.stream()
+                .filter(n -> !shared.handedOver().contains(index.get(n).id()))
+                .forEach(others::set);
+        Reach.from(others, n -> children(n, false), reached);
+        Reach.from(
+                roots,
+                n ->
+                        Arrays.stream(children(n, false))
+                                .filter(child ->
+                                        index.kind(child) != FrameKind.DATA
+                                                || shared.owns().test(index.get(child).id()))
+                                .toArray(),
+                reached);
     }
 
     /**
@@ -260,7 +287,7 @@ final class FolderCollector {
                                 + " needs it. Repair it from the other site, then mark again");
             }
         }
-        return java.util.Arrays.copyOf(numbers, held);
+        return Arrays.copyOf(numbers, held);
     }
 
     /** Whether a sweep would delete something now. */

@@ -153,7 +153,9 @@ final class RecordCommands {
                     command,
                     kind,
                     isNew,
-                    placed ? java.util.Set.of("address") : java.util.Set.of());
+                    placed
+                            ? java.util.Set.of("address")
+                            : kind == Kind.DEVICE ? PoolCommand.INHERITED : java.util.Set.of());
             if (placed) {
                 command.addMixin("place", CommandSpec.forAnnotatedObject(place));
             }
@@ -254,7 +256,14 @@ final class RecordCommands {
             }
             RecordPlan.Change change =
                     RecordPlan.change(
-                                    new RecordFile.Entry(kind, name, given(cluster), "", 1),
+                                    new RecordFile.Entry(
+                                            kind,
+                                            name,
+                                            kind == Kind.DEVICE
+                                                    ? PoolCommand.completed(given(cluster), cluster)
+                                                    : given(cluster),
+                                            "",
+                                            1),
                                     Optional.empty(),
                                     Jobs::newId)
                             .orElseThrow();

@@ -31,6 +31,7 @@ import picocli.CommandLine.Spec;
         },
         subcommands = {
             StorageCommand.Listing.class,
+            PoolCommand.class,
             BucketCommands.Attach.class,
             BucketCommands.Fetch.class,
             StorageCommand.GiveUp.class,

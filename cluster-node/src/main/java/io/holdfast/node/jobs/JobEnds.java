@@ -1,5 +1,7 @@
 package io.holdfast.node.jobs;
 
+import io.holdfast.agent.storage.Answers;
+import io.holdfast.node.record.Pools;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.proto.v1.AcknowledgeRequest;
@@ -248,7 +250,7 @@ final class JobEnds {
             Optional<Silence> silent = Optional.empty();
             for (Endpoint storage : placesOf(lookup, location)) {
                 try {
-                    Optional<StoredPiece> found = peers.storage(storage).piece(header);
+                    Optional<StoredPiece> found = peers.piece(storage, header);
                     if (found.isPresent()) {
                         return requireOrdered(job, piece, found.get());
                     }
@@ -417,8 +419,19 @@ final class JobEnds {
         Job.Pair pair = job.job().pairs().getFirst();
         try {
             Identifier stored = job.kind().equals("backup") ? pair.output() : pair.input();
-            return peers.collector(RecordView.in(log.state()).physical(stored).endpoint())
-                    .endJob(job.id());
+            Endpoint storage = RecordView.in(log.state()).physical(stored).endpoint();
+            // Of a pool, the sum over the members that answer.
+            List<String> stores =
+                    Pools.stores(log.state(), storage).stream().map(Endpoint::toString).toList();
+            return Answers.of(
+                            stores,
+                            Answers.PROMPT,
+                            at -> peers.collector(Endpoint.parse(at)).endJob(job.id()))
+                    .given()
+                    .values()
+                    .stream()
+                    .flatMap(Optional::stream)
+                    .reduce(Long::sum);
         } catch (RemoteException | ApiException e) {
             LOG.debug("The ticket of job {} is not ended: {}", job.id(), e.getMessage());
             return Optional.empty();

@@ -1,9 +1,6 @@
 package io.holdfast.node.jobs;
 
-import io.holdfast.agent.storage.StorageClient;
-import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.agent.wire.RemoteException;
-import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
@@ -130,19 +127,8 @@ public final class Protector {
         CatalogRecord row = job.row().orElseThrow();
         Optional<Endpoint> storage = Peers.storageAt(lookup, Identifier.parse(row.location()), at);
         return storage.isPresent()
-                && holds(peers.storage(storage.get()), job.id(), job.pieceHeader().orElseThrow())
+                && peers.storage(storage.get()).holds(job.id(), job.pieceHeader().orElseThrow())
                 && peers.catalog(Peers.servedAt(lookup, catalog, at)).get(row.piece()).isPresent();
-    }
-
-    /** Whether a storage holds a frame durably. */
-    public static boolean holds(StorageClient storage, UUID job, ChunkId id)
-            throws RemoteException {
-        StorageSession session = storage.replicate(job);
-        try {
-            return storage.missing(session, List.of(id)).isEmpty();
-        } finally {
-            storage.closeSession(session);
-        }
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.holdfast.node.jobs;
 
+import io.holdfast.agent.storage.Storage;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.proto.v1.JobOrder;
@@ -245,7 +246,7 @@ final class SettingsJobs {
                 .build();
     }
 
-    private static void store(StorageClient storage, SettingsPiece piece) throws RemoteException {
+    private static void store(Storage storage, SettingsPiece piece) throws RemoteException {
         StorageSession session = storage.replicate(UUID.randomUUID());
         try (StorageClient.PutStream frames = storage.put(session)) {
             frames.put(piece.getData().toByteArray());
@@ -276,7 +277,7 @@ final class SettingsJobs {
         }
         Identifier input =
                 JobPlanner.readOf(Identifier.parse(row.record().location()), row.piece());
-        StorageClient storage = peers.storage(lookup.physicalToRead(input, row.piece()).endpoint());
+        Storage storage = peers.storage(lookup.physicalToRead(input, row.piece()).endpoint());
         StorageSession session = storage.replicate(UUID.randomUUID());
         try {
             byte[] header = storage.read(session, row.header());
@@ -305,7 +306,7 @@ final class SettingsJobs {
         }
     }
 
-    private static void close(StorageClient storage, StorageSession session) {
+    private static void close(Storage storage, StorageSession session) {
         try {
             storage.closeSession(session);
         } catch (RemoteException e) {

@@ -154,7 +154,7 @@ public final class Garbage {
                     .ifPresent(made ->
                             facts.add(
                                     new Fact.Kept(
-                                            one.store().device().storage().toString(),
+                                            one.store().recorded().toString(),
                                             one.store().site(),
                                             made + status.getGraceMillis() * 1_000,
                                             clients(lookup, status, made))));
@@ -250,13 +250,11 @@ public final class Garbage {
                             .map(r -> Identifier.parse(r.record().location()))
                             .map(location -> Peers.storageAt(lookup, location, at))
                             .toList();
-            for (Seen seen : look(some.stream().map(CatalogRow::header).toList())) {
-                if (seen.reachable() && seen.store().site() == at) {
-                    Optional<Endpoint> own = Optional.of(seen.store().endpoint());
-                    seen.proven().stream()
-                            .filter(i -> stores.get(i).equals(own))
-                            .forEach(i -> held.add(some.get(i).piece()));
-                }
+            List<Seen> seen = look(some.stream().map(CatalogRow::header).toList());
+            for (Endpoint name : stores.stream().flatMap(Optional::stream).distinct().toList()) {
+                StoreCollectors.proven(seen, name).stream()
+                        .filter(i -> stores.get(i).equals(Optional.of(name)))
+                        .forEach(i -> held.add(some.get(i).piece()));
             }
         }
         return held;
@@ -402,7 +400,7 @@ public final class Garbage {
             ClusterState state, StoreCollectors.Store store, GcRun.Work work) {
         return state.gcRuns().stream()
                 .filter(r ->
-                        r.storage().equals(store.device().storage())
+                        r.storage().equals(store.recorded())
                                 && r.site() == store.site()
                                 && r.work() == work
                                 && r.epoch().equals(state.epoch()));

@@ -103,7 +103,7 @@ final class GcReport {
 
     private GcView.Store view(RecordView lookup, Seen seen) {
         String site = seen.store().site().word();
-        String storage = seen.store().device().storage().toString();
+        String storage = seen.store().recorded().toString();
         String endpoint = seen.store().endpoint().toString();
         if (!seen.reachable()) {
             return new GcView.Store(
@@ -159,7 +159,7 @@ final class GcReport {
             long skew) {
         var store = seen.store();
         String site = store.site().word();
-        String storage = store.device().storage().toString();
+        String storage = store.recorded().toString();
         if (!seen.reachable()) {
             return new GcPlanView.Store(
                     site, storage, seen.problem(), 0, 0, List.of(), List.of(), null);

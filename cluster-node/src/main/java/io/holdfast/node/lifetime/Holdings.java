@@ -71,16 +71,15 @@ record Holdings(RecordView lookup, List<Seen> seen, List<Expiry> asked) {
                 lookup.devices().stream()
                         .filter(d ->
                                 lookup.at(d.storage(), store.site())
-                                        .filter(store.endpoint()::equals)
+                                        .filter(store.name()::equals)
                                         .isPresent())
                         .flatMap(d -> lookup.at(d.storage(), keeper).stream())
-                        .filter(e -> !e.equals(store.endpoint()))
+                        .filter(e -> !e.equals(store.name()))
                         .collect(Collectors.toSet());
         Set<UUID> held = new HashSet<>();
-        for (Seen one : seen) {
-            if (one.reachable() && counterparts.contains(one.store().endpoint())) {
-                one.proven().stream().forEach(i -> held.add(asked.get(i).piece()));
-            }
+        for (Endpoint name : counterparts) {
+            StoreCollectors.proven(seen, name).stream()
+                    .forEach(i -> held.add(asked.get(i).piece()));
         }
         return held;
     }

@@ -4,7 +4,6 @@ import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.jobs.Protector;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
@@ -40,8 +39,7 @@ final class ListedPieces {
                         lookup.physical(Identifier.parse(job.row().orElseThrow().location()))
                                 .endpoint();
                 // The question also takes back the marks that the piece has got.
-                if (Protector.holds(
-                        peers.storage(store), job.id(), job.pieceHeader().orElseThrow())) {
+                if (peers.storage(store).holds(job.id(), job.pieceHeader().orElseThrow())) {
                     log.submit(new Command.PieceRecovered(job, log.lineage()));
                 } else {
                     LOG.warn(

@@ -1,5 +1,13 @@
 package io.holdfast.node.record;
 
+import io.holdfast.agent.storage.PoolClient;
+import io.holdfast.agent.storage.Storage;
+import io.holdfast.agent.storage.StoredPiece;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.replication.pool.MemberClient;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolResource;
 import io.grpc.ManagedChannel;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
@@ -55,6 +63,7 @@ public final class Peers implements AutoCloseable {
     private final ChannelCache channels;
     private final Alarms alarms;
     private final InstantSource clock;
+    private volatile Supplier<ClusterState> record = ClusterState::empty;
 
     /** @param alarms told when somebody else answers than was meant */
     public Peers(
@@ -71,6 +80,11 @@ public final class Peers implements AutoCloseable {
         this.channels = new ChannelCache(tls, alarms);
     }
 
+    /** Says where the maps of pools stand. */
+    public void follows(Supplier<ClusterState> state) {
+        record = state;
+    }
+
     public RequestContext context() {
         return Wire.context(tls.identity().cluster(), epoch.get());
     }
@@ -81,6 +95,7 @@ public final class Peers implements AutoCloseable {
                 body.setCluster(Wire.bytes(tls.identity().cluster()))
                         .setEpoch(epoch.get().encoded())
                         .setStorage(nodeAt(mbr.get(), storage))
+                        .setPool(Pools.map(record.get(), storage).map(PoolMap::print).orElse(""))
                         .setEndMicros(Tickets.endMicros(clock))
                         .build(),
                 tls);
@@ -118,7 +133,30 @@ public final class Peers implements AutoCloseable {
         channels.cutRevoked();
     }
 
-    public StorageClient storage(Endpoint endpoint) {
+    /** What serves in the name of a storage's address: that storage, or a pool. */
+    public Storage storage(Endpoint endpoint) {
+        return Pools.map(record.get(), endpoint)
+                .<Storage>map(map -> new PoolClient(map, member -> store(member.endpoint())))
+                .orElseGet(() -> store(endpoint));
+    }
+
+    /** A piece that was committed in the name of an address; also at those who leave its pool, and have not handed it over yet. */
+    public Optional<StoredPiece> piece(Endpoint endpoint, ChunkId header) throws RemoteException {
+        Optional<StoredPiece> found = storage(endpoint).piece(header);
+        for (PoolMap.Member leaver :
+                Pools.at(record.get(), endpoint).map(PoolResource::leaving).orElse(List.of())) {
+            found = found.isPresent() ? found : store(leaver.endpoint()).piece(header);
+        }
+        return found;
+    }
+
+    /** A member of a pool. */
+    public MemberClient member(Endpoint endpoint) {
+        return new MemberClient(channel(endpoint, PeerIdentity.STORAGE), this::context);
+    }
+
+    /** The one store at an address, whatever pool it is in. */
+    public StorageClient store(Endpoint endpoint) {
         return new StorageClient(
                 channel(endpoint, PeerIdentity.STORAGE),
                 this::context,

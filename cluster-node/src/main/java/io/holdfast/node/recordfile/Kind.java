@@ -97,7 +97,15 @@ public enum Kind {
             Field.required(
                     "location",
                     "PATH",
-                    "The folder below which each client has its own; or s3://BUCKET/PREFIX, which its node must be given, too: holdfast storage attach --help")),
+                    "The folder below which each client has its own; or s3://BUCKET/PREFIX, which its node must be given, too: holdfast storage attach --help"),
+            Field.optional(
+                    "storages",
+                    "NODES",
+                    "Make its storage a pool of these nodes' storages, as in l1,l2,l4,d1,d2; a site of which none is named stays as it is. Chunks move by themselves."),
+            Field.optional(
+                    "moveRate",
+                    "SIZE",
+                    "Each member of the pool fetches no more within a second when chunks move. Default: 50MB.")),
     /** Which backups there are. */
     CATALOG(
             Resource.Type.CATALOG,

@@ -1,5 +1,8 @@
 package io.holdfast.node.recovery;
 
+import io.holdfast.node.record.Pools;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolResource;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogException;
 import io.holdfast.catalog.CatalogRow;
@@ -34,6 +37,7 @@ final class CatalogRebuild {
 
     private final StoreReader store;
     private final ClusterState state;
+    private final String node;
     private final Findings findings;
     private final List<CatalogRow> batch = new ArrayList<>();
     private long pieces;
@@ -41,6 +45,7 @@ final class CatalogRebuild {
     private long added;
     private long passedOver;
     private boolean whole = true;
+    private boolean pooled;
 
     /** Sees each backup that has not expired, oldest first. */
     interface Visitor {
@@ -48,7 +53,9 @@ final class CatalogRebuild {
         boolean takes(PieceRows.Found found) throws IOException;
     }
 
-    CatalogRebuild(StoreReader store, ClusterState state, Findings findings) {
+    /** @param node whose store it is */
+    CatalogRebuild(StoreReader store, String node, ClusterState state, Findings findings) {
+        this.node = node;
         this.store = store;
         this.state = state;
         this.findings = findings;
@@ -72,6 +79,15 @@ final class CatalogRebuild {
     void into(CatalogDatabase catalog, Predicate<CatalogRecord> belongs, Visitor visitor)
             throws IOException {
         store.damage().forEach(findings::problem);
+        Optional<PoolResource> pool = poolOfStore();
+        pooled = pool.isPresent();
+        pool.ifPresent(of ->
+                findings.problem(
+                        "This store is one of a pool of "
+                                + String.join(
+                                        ", ",
+                                        of.members().stream().map(PoolMap.Member::node).toList())
+                                + ". It has the list of all backups, and a share of their chunks: whether they are whole was not looked at. Once all members run: holdfast verify"));
         PieceRows rows = new PieceRows(state);
         List<ChunkId> ids = store.pieces();
         for (int i = 0; i < ids.size(); i++) {
@@ -107,6 +123,12 @@ final class CatalogRebuild {
                 Map.of("pieces", pieces, "files", files, "added", added, "passedOver", passedOver));
     }
 
+    private Optional<PoolResource> poolOfStore() {
+        return Pools.of(state).stream()
+                .filter(pool -> pool.members().size() > 1 && pool.member(node).isPresent())
+                .findFirst();
+    }
+
     /** Whether the store had every backup that the record names, and all chunks of each. */
     boolean isWhole() {
         return whole;
@@ -131,7 +153,7 @@ final class CatalogRebuild {
             passedOver++;
             return false;
         }
-        if (!store.isWhole(found.header().root())) {
+        if (!pooled && !store.isWhole(found.header().root())) {
             whole = false;
             findings.problem(
                     named(found.row())

@@ -179,7 +179,7 @@ final class MbrProof {
         try (StoreReader store = new StoreReader(folder);
                 CatalogDatabase catalog =
                         CatalogDatabase.open(CatalogDatabaseConfig.embedded(sandbox))) {
-            new CatalogRebuild(store, state, findings)
+            new CatalogRebuild(store, copy.node(), state, findings)
                     .into(
                             catalog,
                             _ -> true,

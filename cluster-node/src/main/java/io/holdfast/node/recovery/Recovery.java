@@ -517,7 +517,7 @@ final class Recovery {
         try (StoreReader reader = new StoreReader(folder);
                 CatalogDatabase catalog = CatalogDatabase.open(CatalogHome.database(config))) {
             new OwnStore(config).remember(FolderChunkStore.findIncarnation(folder).orElseThrow());
-            CatalogRebuild rebuild = new CatalogRebuild(reader, state, findings);
+            CatalogRebuild rebuild = new CatalogRebuild(reader, config.node(), state, findings);
             rebuild.into(catalog, CatalogRebuild.rowsOf(config, state), visitor);
             return rebuild.isWhole();
         }

@@ -98,7 +98,7 @@ final class StoppedCatalog implements AutoCloseable {
             try (CatalogDatabase database = CatalogHome.open(node)) {
                 ClusterState state =
                         copy.map(c -> c.tail().materialize()).orElse(ClusterState.empty());
-                new CatalogRebuild(reader, state, findings)
+                new CatalogRebuild(reader, node.node(), state, findings)
                         .into(
                                 database,
                                 CatalogRebuild.rowsOf(node, state),

@@ -62,19 +62,41 @@ final class FrameCheck {
             if (System.nanoTime() - deadlineNanos > 0) {
                 return false;
             }
-            try {
-                byte[] frame = view.read(store.id(waiting.next()));
-                Frame.Header header = Frame.parse(frame, 0, frame.length);
-                frames++;
-                bytes += frame.length;
-                for (ChunkId child : header.children()) {
+            List<ChunkId> elsewhere = new ArrayList<>();
+            for (ChunkId child : read(store.id(waiting.next()))) {
+                if (view.pooling().isPooled() && store.find(child) < 0) {
+                    elsewhere.add(child);
+                } else {
                     add(child, seen, waiting);
                 }
-            } catch (StoreException.Missing | StoreException.Corrupt e) {
-                problems.add(String.valueOf(e.getMessage()));
+            }
+            // Chunks of the pool's other members: each is read as often as nodes name it.
+            for (int i = 0; i < elsewhere.size() && problems.size() < MAX_PROBLEMS; i++) {
+                sandbox.requireGoingOn();
+                if (System.nanoTime() - deadlineNanos > 0) {
+                    return false;
+                }
+                if (!read(elsewhere.get(i)).isEmpty()) {
+                    problems.add(
+                            "Node " + elsewhere.get(i) + " is missing at this member of the pool");
+                }
             }
         }
         return true;
+    }
+
+    /** @return its children; none when it is not whole */
+    private List<ChunkId> read(ChunkId id) throws IOException {
+        try {
+            byte[] frame = view.read(id);
+            Frame.Header header = Frame.parse(frame, 0, frame.length);
+            frames++;
+            bytes += frame.length;
+            return header.children();
+        } catch (StoreException.Missing | StoreException.Corrupt e) {
+            problems.add(String.valueOf(e.getMessage()));
+            return List.of();
+        }
     }
 
     private void add(ChunkId id, BitSet seen, Waiting waiting) {

@@ -1,5 +1,6 @@
 package io.holdfast.node.rehearsal;
 
+import io.holdfast.node.record.Pools;
 import io.holdfast.agent.DurableFile;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.tls.PeerIdentity;
@@ -186,6 +187,12 @@ public final class Rehearsals implements AutoCloseable {
                                     ? ""
                                     : " and has no storage and catalog"),
                     "Rehearse at a STANDBY node with storage and catalog");
+        }
+        if (Pools.nameOf(log.state(), config.listen().at(config.listen().storage().orElseThrow()))
+                .isEmpty()) {
+            throw refused(
+                    "its storage has left the pool, and a sandbox needs catalog and store on one node",
+                    "Name it among the device's storages again; see: holdfast storage pool");
         }
         TlsMaterial tls = identity();
         RehearsalRun run =

@@ -1,10 +1,13 @@
 package io.holdfast.node.server;
 
+import io.holdfast.agent.wire.ContextCheck;
+import io.holdfast.node.record.Pools;
+import io.holdfast.node.stores.PoolMember;
+import io.holdfast.replication.pool.PoolService;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.storage.CollectorService;
-import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageLimits;
 import io.holdfast.agent.storage.StorageService;
 import io.holdfast.agent.tls.GrpcServerHost;
@@ -19,7 +22,6 @@ import io.holdfast.chunk.gc.GcState;
 import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.OwnStore;
-import io.holdfast.node.jobs.Protector;
 import io.holdfast.node.lifetime.Lifetimes;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
@@ -116,6 +118,7 @@ final class DataServers {
     void serveStorage(
             FolderChunkStore store,
             Verifier verifier,
+            PoolMember member,
             TlsMaterial tls,
             EpochGuard guard,
             UUID cluster,
@@ -133,6 +136,7 @@ final class DataServers {
                                 StorageLimits.DEFAULT.sessionIdle(
                                         config.collection().sessionIdle()),
                                 alarms));
+        member.serves(service);
         CollectorService collector =
                 own(
                         new CollectorService(
@@ -141,7 +145,7 @@ final class DataServers {
                                 service,
                                 guard,
                                 cluster,
-                                here,
+                                here.andThen(member::pinned),
                                 InstantSource.system(),
                                 alarms));
         own(
@@ -149,6 +153,12 @@ final class DataServers {
                         .listen(address(config.listen().storage().orElseThrow()))
                         .service(service, StorageService.ROLES)
                         .service(collector, CollectorService.ROLES)
+                        .service(
+                                new PoolService(
+                                        store,
+                                        member.leveller(),
+                                        new ContextCheck(cluster, guard, alarms)),
+                                PoolService.ROLES)
                         .start());
     }
 
@@ -177,16 +187,17 @@ final class DataServers {
 
     private static PieceGate durableAt(
             Optional<ChunkStore> store, Peers peers, ClusterLog log, Site site) {
-        if (store.isPresent()) {
-            return store.get()::holds;
-        }
         return header -> {
+            // A store that has left its pool is given no more pieces.
+            if (store.isPresent()
+                    && (store.get().holds(header) || Pools.of(log.state()).isEmpty())) {
+                return store.get().holds(header);
+            }
             RecordView lookup = RecordView.in(log.state());
             for (var device : lookup.devices()) {
                 Optional<Endpoint> endpoint = lookup.at(device.storage(), site);
                 if (endpoint.isPresent()) {
-                    StorageClient storage = peers.storage(endpoint.get());
-                    if (Protector.holds(storage, new UUID(0, 0), header)) {
+                    if (peers.storage(endpoint.get()).holds(new UUID(0, 0), header)) {
                         return true;
                     }
                 }

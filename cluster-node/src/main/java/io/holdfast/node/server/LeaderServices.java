@@ -101,6 +101,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     private final List<Thread> threads = new ArrayList<>();
     private Tempo tempo = new Tempo(System::nanoTime);
     private Runnable garbage = () -> {};
+    private Runnable pools = () -> {};
     private Runnable successors = () -> {};
     private Supplier<Runnable> history = () -> () -> {};
     private Supplier<Runnable> groups = () -> () -> {};
@@ -172,6 +173,11 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     /** What looks after the end of data; set before anything begins. */
     void collects(Runnable round) {
         garbage = round;
+    }
+
+    /** What brings pools of storages to what is wished; set before anything begins. */
+    void keepsPools(Runnable round) {
+        pools = round;
     }
 
     /** What writes the history, a new one each time this node begins to lead; set before anything begins. */
@@ -331,6 +337,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
         loop("scheduler", Duration.ofSeconds(1), Duration.ofSeconds(5), scheduler::round);
         loop("indexing", CALM, indexing);
         loop("garbage", Duration.ofSeconds(1), () -> garbage.run());
+        loop("pools", Duration.ofSeconds(1), pools);
         loop("successors", SLOW, this::takeUp);
         loop("group-restores", SLOW, Duration.ofSeconds(5), groups.get());
         loop("history", Duration.ofSeconds(2), history.get());

@@ -1,5 +1,7 @@
 package io.holdfast.node.server;
 
+import io.holdfast.node.stores.PoolKeeper;
+import io.holdfast.standard.PoolMap;
 import io.holdfast.agent.AlarmKeeper;
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.epoch.EpochGuard;
@@ -267,6 +269,7 @@ final class NodeServer implements AutoCloseable {
                         alarms);
         log.heed(new OldNodes(watch::versions));
         logRef.set(log);
+        peers.follows(log::state);
         SiteActions actions =
                 new SiteActions(
                         config.node(),
@@ -360,6 +363,8 @@ final class NodeServer implements AutoCloseable {
                         config.collection().undelete(),
                         clock);
         services.collects(garbage::round);
+        services.keepsPools(
+                new PoolKeeper(log, PoolMap.RENDEZVOUS, PoolKeeper.asking(peers))::round);
         SiteOperations operations =
                 new SiteOperations(
                         config.node(),

@@ -1,5 +1,6 @@
 package io.holdfast.node.server;
 
+import io.holdfast.node.stores.PoolMember;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.storage.CollectorService;
@@ -43,6 +44,7 @@ final class StorageParts {
     private Optional<TlsMaterial> tls = Optional.empty();
     private Optional<StoreCare> care = Optional.empty();
     private Supplier<List<Fact>> copying = List::of;
+    private Consumer<Tempo> begin = _ -> {};
 
     /** @param started is given each part that must be closed when the node ends */
     StorageParts(
@@ -98,6 +100,19 @@ final class StorageParts {
             return;
         }
         TlsMaterial identity = tls.orElseThrow();
+        PoolMember pooled =
+                own(
+                        new PoolMember(
+                                folder.get(),
+                                served(),
+                                config.site(),
+                                log::state,
+                                identity,
+                                guard::max,
+                                shipping.other(),
+                                alarms,
+                                clock));
+        begin = tempo -> shipping.alongside(() -> pooled.follow(tempo));
         StoreCare own =
                 own(
                         new StoreCare(
@@ -106,12 +121,14 @@ final class StorageParts {
                                 config.site(),
                                 log,
                                 shipping,
+                                pooled.leveller(),
                                 config.data().resolve("ship"),
                                 clock));
         care = Optional.of(own);
         data.serveStorage(
                 folder.get(),
                 own.verifier(),
+                pooled,
                 identity,
                 guard,
                 identity.identity().cluster(),
@@ -122,6 +139,7 @@ final class StorageParts {
     /** Begins what runs by itself. */
     void start(Tempo tempo) {
         care.ifPresent(StoreCare::start);
+        begin.accept(tempo);
     }
 
     Optional<FolderChunkStore> folder() {

@@ -1,5 +1,7 @@
 package io.holdfast.node.service;
 
+import io.holdfast.node.record.Pools;
+import io.holdfast.standard.DeviceResource;
 import com.google.common.collect.MapMaker;
 import io.holdfast.agent.files.FileScanner;
 import io.holdfast.agent.push.Attested;
@@ -88,6 +90,9 @@ final class ResourceService {
     ResourceView put(ResourceView view) {
         Resource resource = checked(view);
         requireOwnAddress(log.state(), resource);
+        if (resource.type() == Resource.Type.DEVICE) {
+            Pools.requirePossible(RecordView.in(log.state()), DeviceResource.of(resource));
+        }
         if (resource.type() == Resource.Type.CLIENT) {
             ClusterState now = log.state();
             new AgentAddresses(now)
@@ -158,7 +163,7 @@ final class ResourceService {
                         "Refused: verdicts are signed by data owners, and their notes have calls of their own",
                         "See: holdfast owner --help");
             }
-            requireNoGroupRestore(resource);
+            requireNotTheLeaders(resource);
             if (resource.type() == Resource.Type.SIGN_ON) {
                 var _ = SignOn.of(resource.info());
             }
@@ -182,7 +187,13 @@ final class ResourceService {
         }
     }
 
-    private static void requireNoGroupRestore(Resource resource) {
+    private static void requireNotTheLeaders(Resource resource) {
+        if (resource.type() == Resource.Type.POOL) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "Refused: the map of a pool is the leader's to write",
+                    "Name its members: holdfast device set NAME --storages NODES");
+        }
         if (resource.type() == Resource.Type.GROUP_RESTORE) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -207,7 +218,7 @@ final class ResourceService {
 
     private void requireUnneeded(UUID id) {
         requireNoPieces(id);
-        stored(log.state(), id).ifPresent(ResourceService::requireNoGroupRestore);
+        stored(log.state(), id).ifPresent(ResourceService::requireNotTheLeaders);
         if (Verdicts.isEvidence(log.state(), id)) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,

@@ -1,5 +1,6 @@
 package io.holdfast.node.service;
 
+import io.holdfast.node.record.Pools;
 import io.holdfast.agent.AlarmKeeper;
 import io.holdfast.agent.storage.StoreStatus;
 import io.holdfast.agent.wire.RemoteException;
@@ -308,7 +309,11 @@ public final class Status {
                         lookup,
                         lookup.devices().stream().map(DeviceResource::storage).toList(),
                         site)) {
-            answers.put("storage " + at, () -> store(site, at).reachable());
+            answers.put(
+                    "storage " + at,
+                    () ->
+                            Pools.stores(lookup.state(), at).stream()
+                                    .anyMatch(one -> store(site, one).reachable()));
         }
         for (Endpoint at : Peers.at(lookup, lookup.catalogAddresses(), site)) {
             answers.put("catalog " + at, () -> catalog("", site, at).reachable());
@@ -340,8 +345,10 @@ public final class Status {
         List<Map.Entry<StatusView.Store, Callable<StatusView.Store>>> questions = new ArrayList<>();
         List<Endpoint> storages = lookup.devices().stream().map(DeviceResource::storage).toList();
         for (Site where : List.of(Site.LOCAL, Site.DR)) {
-            for (Endpoint at : Peers.at(lookup, storages, where)) {
-                questions.add(Map.entry(silent(where, at), () -> store(where, at)));
+            for (Endpoint name : Peers.at(lookup, storages, where)) {
+                for (Endpoint at : Pools.stores(lookup.state(), name)) {
+                    questions.add(Map.entry(silent(where, at), () -> store(where, at)));
+                }
             }
         }
         return ask(questions);
@@ -349,7 +356,7 @@ public final class Status {
 
     private StatusView.Store store(Site where, Endpoint endpoint) {
         try {
-            StoreStatus s = peers.storage(endpoint).status();
+            StoreStatus s = peers.store(endpoint).status();
             return new StatusView.Store(
                     where.word(),
                     endpoint.toString(),
@@ -429,6 +436,17 @@ public final class Status {
                                         + ": once that can be taken back no more (undeleteSeconds"
                                         + " in node.yml), expired data goes without waiting for"
                                         + " it"));
+        Pools.of(state).stream()
+                .filter(pool -> !pool.state().equals("steady"))
+                .forEach(pool ->
+                        notes.add(
+                                "The pool at "
+                                        + pool.storage()
+                                        + " is "
+                                        + pool.state()
+                                        + ", to have "
+                                        + String.join(", ", pool.goal().nodes())
+                                        + " as members; see: holdfast storage pool"));
         notes.addAll(Checkpoints.sentences(RecordView.in(state)));
         return notes;
     }

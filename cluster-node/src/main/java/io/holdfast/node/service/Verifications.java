@@ -63,9 +63,7 @@ final class Verifications {
             }
         }
         List<Store> stores =
-                StoreCollectors.stores(lookup).stream()
-                        .filter(s -> at.contains(s.endpoint()))
-                        .toList();
+                StoreCollectors.stores(lookup).stream().filter(s -> at.contains(s.name())).toList();
         return ask(request, stores, List.of(row.header()));
     }
 

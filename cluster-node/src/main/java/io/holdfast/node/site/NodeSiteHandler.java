@@ -6,7 +6,6 @@ import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.modeswitch.SiteAck;
 import io.holdfast.modeswitch.SiteRole;
-import io.holdfast.node.jobs.Protector;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
@@ -191,8 +190,7 @@ public final class NodeSiteHandler extends RaftSiteHandler {
         CatalogRecord row = job.row().orElseThrow();
         Optional<Endpoint> storage = lookup.now(Identifier.parse(row.location()).endpoint());
         return storage.isPresent()
-                && Protector.holds(
-                        peers.storage(storage.get()), job.id(), job.pieceHeader().orElseThrow())
+                && peers.storage(storage.get()).holds(job.id(), job.pieceHeader().orElseThrow())
                 && peers.catalogOf(lookup, row).get(row.piece()).isPresent();
     }
 }

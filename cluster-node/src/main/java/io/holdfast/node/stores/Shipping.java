@@ -1,5 +1,19 @@
 package io.holdfast.node.stores;
 
+import io.holdfast.agent.storage.PoolClient;
+import io.holdfast.agent.storage.Storage;
+import io.holdfast.agent.storage.StorageClient;
+import io.holdfast.agent.wire.Wire;
+import io.holdfast.node.record.Pools;
+import io.holdfast.replication.pool.Sources;
+import io.holdfast.replication.ship.OtherStore;
+import io.holdfast.replication.ship.PoolIdentity;
+import io.holdfast.standard.PoolMap;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
 import io.grpc.ManagedChannel;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.tls.GrpcTls;
@@ -64,10 +78,12 @@ public final class Shipping implements AutoCloseable {
     private final InstantSource clock;
     private volatile Supplier<List<String>> damage = List::of;
     private volatile @Nullable Shipper shipper;
-    private volatile @Nullable Endpoint peer;
+    private volatile @Nullable Target peer;
+    private volatile Mender.@Nullable Other source;
+    private volatile Runnable alongside = () -> {};
     private volatile Mapped mapped = new Mapped(ClusterState.empty(), Optional.empty());
     private volatile boolean closed;
-    private @Nullable ManagedChannel channel;
+    private final List<ManagedChannel> channels = new ArrayList<>();
 
     /**
      * @param own where this node's storage listens; empty when it has none
@@ -110,9 +126,15 @@ public final class Shipping implements AutoCloseable {
         }
     }
 
+    /** Says what else looks at the record each time that this does; it must not block. */
+    public void alongside(Runnable look) {
+        alongside = look;
+    }
+
     private void run(SiteController controller) {
         while (!closed) {
             try {
+                alongside.run();
                 follow(controller);
                 controller.tempo().rest(LOOK, CALM);
             } catch (InterruptedException e) {
@@ -125,37 +147,17 @@ public final class Shipping implements AutoCloseable {
 
     /** Points the shipper at the peer that the resource DB names now, and lets it run or pause. */
     private synchronized void follow(SiteController controller) {
-        Optional<Endpoint> wanted = peerStorage();
-        if (!mbr.get().has(Site.DR)) {
+        Optional<Target> wanted = peerStorage();
+        if (!mbr.get().has(Site.DR) || own.flatMap(at -> Pools.nameOf(log.state(), at)).isEmpty()) {
             stop();
             peer = null;
             return;
         }
         if (wanted.isPresent() && !wanted.get().equals(peer) && !closed) {
             stop();
-            TlsMaterial identity = java.util.Objects.requireNonNull(tls, "storage identity");
-            ManagedChannel opened =
-                    GrpcTls.channel(
-                            wanted.get(),
-                            identity,
-                            PeerIdentity.STORAGE,
-                            Peers.nodeAt(mbr.get(), wanted.get()),
-                            alarms);
-            channel = opened;
             peer = wanted.get();
-            Shipper begun =
-                    new Shipper(
-                            store.orElseThrow(),
-                            wanted.get().toString(),
-                            opened,
-                            cluster,
-                            epoch,
-                            folder,
-                            options,
-                            clock);
-            begun.expect(() -> unprotected(log.state(), wanted.get(), site.peer()));
-            shipper = begun.start();
-            LOG.info("Ships to {}", wanted.get());
+            shipper = shipper(wanted.get()).start();
+            LOG.info("Ships to {}", wanted.get().storage());
         }
         Shipper now = shipper;
         if (now != null) {
@@ -177,21 +179,88 @@ public final class Shipping implements AutoCloseable {
         }
     }
 
-    /** Where the other site's storage is, as one state of the record says. */
-    private record Mapped(ClusterState state, Optional<Endpoint> endpoint) {}
+    private Shipper shipper(Target to) {
+        Map<Endpoint, StorageClient> clients = new LinkedHashMap<>();
+        to.stores().forEach(at -> clients.put(at, dial(at)));
+        Map<String, Mender.Other> others = new LinkedHashMap<>();
+        clients.forEach(
+                (at, client) -> others.put("storage " + at, new OtherStore(client, options)));
+        source = others.size() == 1 ? others.values().iterator().next() : new Sources(() -> others);
+        Function<Endpoint, StorageClient> client = at -> Objects.requireNonNull(clients.get(at));
+        Storage storage =
+                to.map()
+                        .<Storage>map(map ->
+                                new PoolClient(
+                                        map,
+                                        member -> client.apply(member.endpoint()),
+                                        new PoolIdentity(folder)))
+                        .orElseGet(() -> client.apply(to.storage()));
+        Shipper made =
+                new Shipper(
+                        store.orElseThrow(),
+                        to.storage().toString(),
+                        storage,
+                        epoch,
+                        folder,
+                        options,
+                        clock);
+        made.expect(() -> unprotected(log.state(), to.storage(), site.peer()));
+        made.skip(this::hasExpiredThere);
+        return made;
+    }
+
+    private StorageClient dial(Endpoint at) {
+        ManagedChannel opened =
+                GrpcTls.channel(
+                        at,
+                        Objects.requireNonNull(tls, "storage identity"),
+                        PeerIdentity.STORAGE,
+                        Peers.nodeAt(mbr.get(), at),
+                        alarms);
+        channels.add(opened);
+        return new StorageClient(opened, Wire.contexts(cluster, epoch), options.ofClient());
+    }
+
+    /** Of a member of a pool: what it was given late, the others have shipped long ago, and would not complete again. */
+    private boolean hasExpiredThere(ChunkId piece) {
+        ClusterState state = log.state();
+        return own.flatMap(at -> Pools.ofStore(state, at)).isPresent()
+                && state.expiries().stream()
+                        .anyMatch(expiry ->
+                                expiry.header().equals(piece) && expiry.isAt(site.peer()));
+    }
+
+    /**
+     * The other site's storage.
+     *
+     * @param map where it is a pool
+     * @param stores that may have something of it
+     */
+    private record Target(Endpoint storage, Optional<PoolMap> map, List<Endpoint> stores) {}
+
+    /** That, as one state of the record says. */
+    private record Mapped(ClusterState state, Optional<Target> endpoint) {}
 
     @SuppressWarnings("ReferenceEquality") // the same state, not one that looks like it
-    private Optional<Endpoint> peerStorage() {
+    private Optional<Target> peerStorage() {
         ClusterState state = log.state();
         if (mapped.state() != state) {
             RecordView lookup = RecordView.in(state);
+            Optional<Endpoint> name = own.flatMap(at -> Pools.nameOf(state, at));
             mapped =
                     new Mapped(
                             state,
                             lookup.devices().stream()
-                                    .filter(d -> lookup.at(d.storage(), site).equals(own))
+                                    .filter(d ->
+                                            name.isPresent()
+                                                    && lookup.at(d.storage(), site).equals(name))
                                     .findFirst()
-                                    .flatMap(d -> lookup.at(d.storage(), site.peer())));
+                                    .flatMap(d -> lookup.at(d.storage(), site.peer()))
+                                    .map(at ->
+                                            new Target(
+                                                    at,
+                                                    Pools.map(state, at),
+                                                    Pools.stores(state, at))));
         }
         return mapped.endpoint();
     }
@@ -215,10 +284,10 @@ public final class Shipping implements AutoCloseable {
         if (old != null) {
             old.close();
         }
-        if (channel != null) {
-            channel.shutdownNow();
-        }
+        channels.forEach(ManagedChannel::shutdownNow);
+        channels.clear();
         shipper = null;
+        source = null;
     }
 
     /** What the shipper says; empty while there is none. */
@@ -254,7 +323,7 @@ public final class Shipping implements AutoCloseable {
 
     /** Of all the stores of a site, whichever node has them, as it was last heard. */
     public ShipReport at(Site of, PeerWatch watch) {
-        return watch.of(of).stream()
+        return watch.at(of).stream()
                 .flatMap(s -> s.description().stream())
                 .map(SiteDescription::shipping)
                 .reduce(of == site ? report() : ShipReport.NONE, ShipReport::plus);
@@ -273,22 +342,22 @@ public final class Shipping implements AutoCloseable {
     }
 
     /** The other site's store, wherever it is when it is asked. */
-    Mender.Other other() {
+    public Mender.Other other() {
         return new Mender.Other() {
             @Override
             public void read(List<ChunkId> ids, Mender.Sink sink) throws IOException {
-                requireShipper().fetch(ids, sink);
+                requireSource().read(ids, sink);
             }
 
             @Override
             public List<ChunkStore.Tailed> tail(LogPosition from) throws IOException {
-                return requireShipper().tail(from);
+                return requireSource().tail(from);
             }
         };
     }
 
-    private Shipper requireShipper() throws IOException {
-        Shipper now = shipper;
+    private Mender.Other requireSource() throws IOException {
+        Mender.Other now = source;
         if (now == null) {
             throw new IOException(
                     mbr.get().has(Site.DR)

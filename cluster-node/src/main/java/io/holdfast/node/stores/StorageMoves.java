@@ -1,6 +1,6 @@
 package io.holdfast.node.stores;
 
-import io.holdfast.agent.storage.StorageClient;
+import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.agent.storage.StoreStatus;
 import io.holdfast.agent.wire.RemoteException;
@@ -308,7 +308,7 @@ public final class StorageMoves {
             return missing;
         }
         try {
-            StorageClient storage = peers.storage(endpoint);
+            Storage storage = peers.storage(endpoint);
             StorageSession session = storage.replicate(ASKING);
             try {
                 for (int from = 0; from < ids.size(); from += BATCH) {

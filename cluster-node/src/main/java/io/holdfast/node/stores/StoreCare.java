@@ -1,5 +1,7 @@
 package io.holdfast.node.stores;
 
+import io.holdfast.node.record.Pools;
+import io.holdfast.replication.pool.Leveller;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.Verifier;
@@ -44,15 +46,20 @@ public final class StoreCare implements AutoCloseable {
             Site site,
             ClusterLog log,
             Shipping shipping,
+            Leveller leveller,
             Path folder,
             InstantSource clock) {
-        Mender mender = new Mender(store, shipping.other());
+        Mender mender = new Mender(store, leveller.sources());
         store.mendWith(mender);
         this.scrub =
                 new Scrub(
                         store,
                         mender,
-                        () -> proven(log.state(), own, site),
+                        // In a pool its leveller looks after them.
+                        () ->
+                                leveller.isPooled()
+                                        ? Optional.of(Set.of())
+                                        : proven(log.state(), own, site),
                         folder,
                         store.bucket()
                                 .map(bucket ->
@@ -63,9 +70,11 @@ public final class StoreCare implements AutoCloseable {
                 new Verifier(
                         store, mender, () -> expected(log.state(), own, site, store.incarnation()));
         shipping.tells(() ->
-                Stream.concat(
+                Stream.of(
                                 store.failure().stream().map(Verifier::failed),
-                                sentences(scrub.report()).stream())
+                                sentences(scrub.report()).stream(),
+                                leveller.sentences().stream())
+                        .flatMap(some -> some)
                         .toList());
     }
 
@@ -136,6 +145,7 @@ public final class StoreCare implements AutoCloseable {
             ClusterState state, Endpoint own, Site site, Predicate<JobRecord> stored) {
         RecordView lookup = RecordView.in(state);
         Set<UUID> lost = state.lostPieces();
+        Optional<Endpoint> name = Pools.nameOf(state, own);
         Set<ChunkId> pieces = new HashSet<>();
         for (JobRecord job : state.jobs()) {
             boolean here =
@@ -145,7 +155,7 @@ public final class StoreCare implements AutoCloseable {
                             && job.row()
                                     .map(row -> Identifier.parse(row.location()))
                                     .flatMap(at -> Peers.storageAt(lookup, at, site))
-                                    .filter(own::equals)
+                                    .filter(at -> name.equals(Optional.of(at)))
                                     .isPresent();
             if (here) {
                 job.pieceHeader().ifPresent(pieces::add);

@@ -1,5 +1,6 @@
 package io.holdfast.node.stores;
 
+import io.holdfast.node.record.Pools;
 import io.holdfast.agent.proto.v1.CollectorStatusReply;
 import io.holdfast.agent.proto.v1.GcOrder;
 import io.holdfast.agent.proto.v1.GcStanding;
@@ -77,8 +78,34 @@ public final class StoreCollectors {
         this.clock = clock;
     }
 
-    /** One store of one site. */
-    public record Store(DeviceResource device, Site site, Endpoint endpoint) {}
+    /**
+     * One store of one site.
+     *
+     * @param name the address that identifiers have for it there: its own, or its pool's
+     */
+    public record Store(DeviceResource device, Site site, Endpoint endpoint, Endpoint name) {
+        /** One that is in no pool. */
+        public Store(DeviceResource device, Site site, Endpoint endpoint) {
+            this(device, site, endpoint, endpoint);
+        }
+
+        /** What its marks and sweeps are recorded under, with its site. */
+        public Endpoint recorded() {
+            return endpoint.equals(name) ? device.storage() : endpoint;
+        }
+    }
+
+    /** Which of the ids that were asked for all stores of one name hold whole; nothing while one of them is silent. */
+    public static BitSet proven(List<Seen> seen, Endpoint name) {
+        return seen.stream()
+                .filter(one -> one.store().name().equals(name))
+                .map(one -> one.reachable() ? one.proven() : new BitSet())
+                .reduce((all, one) -> {
+                    all.and(one);
+                    return all;
+                })
+                .orElseGet(BitSet::new);
+    }
 
     /**
      * What its collector said.
@@ -113,11 +140,13 @@ public final class StoreCollectors {
         List<Store> stores = new ArrayList<>();
         for (DeviceResource device : lookup.devices()) {
             for (Site site : List.of(Site.LOCAL, Site.DR)) {
-                lookup.at(device.storage(), site)
-                        .map(e -> new Store(device, site, e))
+                lookup.at(device.storage(), site).stream()
+                        .flatMap(name ->
+                                Pools.stores(lookup.state(), name).stream()
+                                        .map(e -> new Store(device, site, e, name)))
                         .filter(s ->
                                 stores.stream().noneMatch(o -> o.endpoint().equals(s.endpoint())))
-                        .ifPresent(stores::add);
+                        .forEach(stores::add);
             }
         }
         return stores;
@@ -273,8 +302,7 @@ public final class StoreCollectors {
 
     private GcRun work(Store store, GcRun.Work work, Order order) throws InterruptedException {
         UUID run = UUID.randomUUID();
-        log.submit(
-                new Command.GcBegin(run, store.device().storage(), store.site(), work, self), run);
+        log.submit(new Command.GcBegin(run, store.recorded(), store.site(), work, self), run);
         CollectorClient.Work done = brief(await(store, run, order));
         log.submit(
                 new Command.GcEnd(

@@ -32,7 +32,7 @@ public final class Pace {
      * @param bytesPerSecond positive
      * @return nanoseconds to wait before it is sent
      */
-    synchronized long take(long bytes, long bytesPerSecond) {
+    public synchronized long take(long bytes, long bytesPerSecond) {
         long now = nanoClock.getAsLong();
         if (free - now < -BURST_NANOS) {
             free = now - BURST_NANOS;

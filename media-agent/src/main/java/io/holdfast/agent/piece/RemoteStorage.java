@@ -1,5 +1,6 @@
 package io.holdfast.agent.piece;
 
+import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.Ticket;
 import io.holdfast.agent.storage.FrameSink;
@@ -19,11 +20,11 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A storage behind a {@link StorageClient}: one session, and one stream of frames once needed. */
+/** A storage or a pool behind a {@link Storage}: one session, and one stream of frames once needed. */
 public final class RemoteStorage implements JobStorage {
     private static final Logger log = LoggerFactory.getLogger(RemoteStorage.class);
 
-    private final StorageClient client;
+    private final Storage client;
     private final StorageSession session;
     private final Object opening = new Object();
     private StorageClient.@org.jspecify.annotations.Nullable PutStream stream;
@@ -33,14 +34,14 @@ public final class RemoteStorage implements JobStorage {
     private long durableFrames;
     private long acknowledged;
 
-    private RemoteStorage(StorageClient client, StorageSession session) {
+    private RemoteStorage(Storage client, StorageSession session) {
         this.client = client;
         this.session = session;
     }
 
     /** Opens a session. @throws RemoteException what the storage refused, or that it is away */
     public static RemoteStorage open(
-            StorageClient client, UUID job, String identifier, Purpose purpose, Ticket ticket)
+            Storage client, UUID job, String identifier, Purpose purpose, Ticket ticket)
             throws RemoteException {
         return new RemoteStorage(client, client.openSession(job, identifier, purpose, ticket));
     }

@@ -194,7 +194,8 @@ public final class CollectorService extends CollectorGrpc.CollectorImplBase
             if (last != null) {
                 reply.setLast(last);
             }
-            reply.setSound(collected.damagedFrames() == 0 && !markFailed);
+            reply.setSound(
+                    collected.damagedFrames() == 0 && !markFailed && store.pooling().isSound());
         }
         return reply.build();
     }

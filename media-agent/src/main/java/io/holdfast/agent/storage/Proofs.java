@@ -1,5 +1,8 @@
 package io.holdfast.agent.storage;
 
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.chunk.ChunkId;
@@ -7,7 +10,6 @@ import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,7 +22,10 @@ final class Proofs {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
     private static final int ROUNDS = 64;
 
-    private final Set<ChunkId> underWay = ConcurrentHashMap.newKeySet();
+    /** The members of a pool ship the same piece at about the same time, and most proofs take less than this. */
+    private static final long PATIENCE_MILLIS = 500;
+
+    private final Map<ChunkId, CountDownLatch> underWay = new ConcurrentHashMap<>();
 
     /**
      * Makes a piece, or answers what it lacks.
@@ -28,8 +33,13 @@ final class Proofs {
      * @throws io.grpc.StatusRuntimeException UNAVAILABLE while that is under way
      */
     List<ChunkId> commit(SessionStore store, byte[] pieceFrame) throws IOException {
-        ChunkId piece = Frame.id(pieceFrame);
-        if (!underWay.add(piece)) {
+        return alone(Frame.id(pieceFrame), () -> prove(store, pieceFrame));
+    }
+
+    /** Runs a commit, unless another one of that piece goes on. */
+    <B> B alone(ChunkId piece, StorageService.Call<B> commit) throws IOException {
+        CountDownLatch ended = new CountDownLatch(1);
+        if (!begin(piece, ended)) {
             throw Errors.status(
                     ErrorDetail.Code.UNAVAILABLE,
                     "The storage is still proving that piece " + piece + " is whole",
@@ -37,9 +47,24 @@ final class Proofs {
                     null);
         }
         try {
-            return prove(store, pieceFrame);
+            return commit.answer();
         } finally {
             underWay.remove(piece);
+            ended.countDown();
+        }
+    }
+
+    private boolean begin(ChunkId piece, CountDownLatch ended) {
+        long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
+        try {
+            CountDownLatch other = underWay.putIfAbsent(piece, ended);
+            while (other != null && other.await(until - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+                other = underWay.putIfAbsent(piece, ended);
+            }
+            return other == null;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
         }
     }
 

@@ -125,6 +125,9 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
         int bytes = 0;
         try {
             do {
+                if (!session.ended()) {
+                    session.store.ahead(wanted);
+                }
                 byte[] frame = read(session, wanted.remove());
                 reply.addFrames(UnsafeByteOperations.unsafeWrap(frame));
                 bytes += frame.length;

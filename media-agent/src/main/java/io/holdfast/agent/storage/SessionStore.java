@@ -1,5 +1,8 @@
 package io.holdfast.agent.storage;
 
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.ShareProof;
+import java.util.Collection;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientView;
@@ -24,6 +27,23 @@ interface SessionStore {
 
     /** A whole frame. */
     byte[] read(ChunkId id) throws IOException;
+
+    /** In a pool: this member's part of the proof of a piece. */
+    ShareProof.Answer prove(ChunkId root, ShareProof.Question question) throws IOException;
+
+    /** In a pool: appends and syncs a PIECE frame that all members have proved. */
+    void keep(byte[] pieceFrame) throws IOException;
+
+    /** Whether a frame that the session has is one that every member of a pool keeps. */
+    boolean isShared(ChunkId id);
+
+    /** Says what will be read next. */
+    default void ahead(Collection<ChunkId> ids) throws IOException {}
+
+    private static boolean isShared(ClientView.Frames frames, ChunkId id) {
+        int number = frames.find(id);
+        return number >= 0 && frames.kind(number) != FrameKind.DATA;
+    }
 
     /** For a node: everything that the store holds. */
     static SessionStore whole(ChunkStore store, UUID session) {
@@ -54,6 +74,23 @@ interface SessionStore {
             public byte[] read(ChunkId id) throws IOException {
                 return store.read(id);
             }
+
+            @Override
+            public ShareProof.Answer prove(ChunkId root, ShareProof.Question question)
+                    throws IOException {
+                store.sync();
+                return ShareProof.walk(root, store.frames(session), _ -> true, question);
+            }
+
+            @Override
+            public void keep(byte[] pieceFrame) throws IOException {
+                store.frames(session).appendPiece(pieceFrame);
+            }
+
+            @Override
+            public boolean isShared(ChunkId id) {
+                return SessionStore.isShared(store.frames(session), id);
+            }
         };
     }
 
@@ -64,12 +101,14 @@ interface SessionStore {
      * @param content false where their manifests are enough
      */
     static SessionStore reading(
-            ChunkStore store, UUID session, List<ChunkId> pieces, boolean content) {
+            ChunkStore store, UUID session, List<ChunkId> pieces, boolean content, boolean pooled) {
         return new OfClient(
-                new ClientView(new Discreet(store.mendedFrames(session)), pieces),
+                new Discreet(store.mendedFrames(session)),
+                pieces,
                 new UUID(0, 0),
                 List.of(),
-                content);
+                content,
+                pooled);
     }
 
     /**
@@ -79,23 +118,39 @@ interface SessionStore {
      * @param pieces that its ticket names. Agents have told the cluster of them, so each is looked at, whose
      *     it is
      */
-    static SessionStore writing(ChunkStore store, UUID session, UUID client, List<ChunkId> pieces) {
+    static SessionStore writing(
+            ChunkStore store, UUID session, UUID client, List<ChunkId> pieces, boolean pooled) {
         return new OfClient(
-                new ClientView(new Discreet(store.mendedFrames(session)), List.of()),
+                new Discreet(store.mendedFrames(session)),
+                List.of(),
                 client,
                 pieces,
-                false);
+                false,
+                pooled);
     }
 
     /** A client's view. Its pieces are looked at when the first question comes. */
     final class OfClient implements SessionStore {
+        /** So many frames that a member lacks are fetched with one question. */
+        private static final int AHEAD = 32;
+
+        private final ClientView.Frames frames;
         private final ClientView view;
+        private final boolean pooled;
         private final UUID client;
         private final boolean content;
         private List<ChunkId> named;
 
-        private OfClient(ClientView view, UUID client, List<ChunkId> named, boolean content) {
-            this.view = view;
+        private OfClient(
+                ClientView.Frames frames,
+                List<ChunkId> pieces,
+                UUID client,
+                List<ChunkId> named,
+                boolean content,
+                boolean pooled) {
+            this.frames = frames;
+            this.view = new ClientView(frames, pieces, pooled);
+            this.pooled = pooled;
             this.client = client;
             this.named = named;
             this.content = content;
@@ -132,6 +187,29 @@ interface SessionStore {
         @Override
         public byte[] read(ChunkId id) throws IOException {
             return content ? view().read(id) : view().readManifest(id);
+        }
+
+        @Override
+        public ShareProof.Answer prove(ChunkId root, ShareProof.Question question)
+                throws IOException {
+            return view().prove(root, question);
+        }
+
+        @Override
+        public void keep(byte[] pieceFrame) throws IOException {
+            frames.appendPiece(pieceFrame);
+        }
+
+        @Override
+        public boolean isShared(ChunkId id) {
+            return SessionStore.isShared(frames, id);
+        }
+
+        @Override
+        public void ahead(Collection<ChunkId> ids) throws IOException {
+            if (pooled && content) {
+                view().ahead(ids.stream().limit(AHEAD).toList());
+            }
         }
     }
 }

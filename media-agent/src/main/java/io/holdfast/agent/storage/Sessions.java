@@ -1,5 +1,6 @@
 package io.holdfast.agent.storage;
 
+import java.util.function.Predicate;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.ErrorDetail;
@@ -441,6 +442,10 @@ final class Sessions {
     /** Ends all. */
     void closeAll() {
         List.copyOf(open.values()).forEach(this::end);
+    }
+
+    int count(Predicate<Session> which) {
+        return (int) open.values().stream().filter(which).count();
     }
 
     int size() {

@@ -1,5 +1,9 @@
 package io.holdfast.agent.storage;
 
+import com.google.protobuf.UnsafeByteOperations;
+import io.holdfast.agent.proto.v1.ProveShareReply;
+import io.holdfast.agent.proto.v1.ProveShareRequest;
+import java.util.Set;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
@@ -51,7 +55,7 @@ import java.util.function.Supplier;
  * threads; each carries a context of its own. An interrupted call leaves the thread's interrupt flag
  * set and throws a {@link RemoteException}.
  */
-public final class StorageClient {
+public final class StorageClient implements Storage {
     /** A CommitPiece proves a whole manifest: it may take this many times as long as other calls. */
     private static final int LONG = 10;
 
@@ -86,23 +90,25 @@ public final class StorageClient {
     }
 
     /**
-     * Opens a session to replicate, as a node or a storage.
-     *
-     * @param operation any UUID
-     */
-    public StorageSession replicate(UUID operation) throws RemoteException {
-        return openSession(
-                operation, "", OpenSessionRequest.Purpose.REPLICATE, Ticket.getDefaultInstance());
-    }
-
-    /**
      * Opens a session for a job, as its agent.
      *
      * @param identifier physical output of a backup or input of a restore
      * @param ticket that came with the order
      */
+    @Override
     public StorageSession openSession(
             UUID job, String identifier, OpenSessionRequest.Purpose purpose, Ticket ticket)
+            throws RemoteException {
+        return openSession(job, identifier, purpose, ticket, "");
+    }
+
+    /** The same at one member of the pool that has this map. */
+    StorageSession openSession(
+            UUID job,
+            String identifier,
+            OpenSessionRequest.Purpose purpose,
+            Ticket ticket,
+            String pool)
             throws RemoteException {
         OpenSessionReply reply =
                 call(
@@ -113,6 +119,7 @@ public final class StorageClient {
                                 .setIdentifier(identifier)
                                 .setPurpose(purpose)
                                 .setTicket(ticket)
+                                .setPool(pool)
                                 .build(),
                         1);
         try {
@@ -130,7 +137,14 @@ public final class StorageClient {
      * @param pieces ids of PIECE frames, at most 1000
      * @return which of them are there; bit i stands for {@code pieces.get(i)}
      */
+    @Override
     public BitSet know(StorageSession session, List<ChunkId> pieces) throws RemoteException {
+        return know(session, pieces, Set.of());
+    }
+
+    /** The same at a member of a pool, of which some are left out. */
+    BitSet know(StorageSession session, List<ChunkId> pieces, Set<String> absent)
+            throws RemoteException {
         KnowReply reply =
                 call(
                         StorageGrpc.getKnowMethod(),
@@ -138,6 +152,7 @@ public final class StorageClient {
                                 .setContext(contexts.get())
                                 .setSession(Wire.bytes(session.id()))
                                 .setPieces(Wire.bytes(pieces))
+                                .addAllAbsent(absent)
                                 .build(),
                         1);
         return Wire.bits(reply.getKnown());
@@ -147,7 +162,14 @@ public final class StorageClient {
      * Which of {@code ids} the storage lacks; bit i stands for {@code ids.get(i)}. What it has is
      * pinned for the session. Any number of ids: they are asked in batches of 4096.
      */
+    @Override
     public BitSet missing(StorageSession session, List<ChunkId> ids) throws RemoteException {
+        return missing(session, ids, new BitSet());
+    }
+
+    /** The same at a member of a pool. @param shared gets those that it has, and that every other member must have */
+    BitSet missing(StorageSession session, List<ChunkId> ids, BitSet shared)
+            throws RemoteException {
         BitSet missing = new BitSet(ids.size());
         for (int from = 0; from < ids.size(); from += StorageService.MAX_HAVE_IDS) {
             int to = Math.min(ids.size(), from + StorageService.MAX_HAVE_IDS);
@@ -160,15 +182,17 @@ public final class StorageClient {
                                     .setIds(Wire.bytes(ids.subList(from, to)))
                                     .build(),
                             1);
-            BitSet part = Wire.bits(reply.getMissing());
-            for (int i = part.nextSetBit(0); i >= 0 && i < to - from; i = part.nextSetBit(i + 1)) {
-                missing.set(from + i);
-            }
+            int first = from;
+            Wire.bits(reply.getMissing()).get(0, to - from).stream()
+                    .forEach(i -> missing.set(first + i));
+            Wire.bits(reply.getShared()).get(0, to - from).stream()
+                    .forEach(i -> shared.set(first + i));
         }
         return missing;
     }
 
     /** Opens a stream of frames; its errors come from its own methods. */
+    @Override
     public PutStream put(StorageSession session) {
         return new PutCall(
                 channel.newCall(
@@ -184,17 +208,32 @@ public final class StorageClient {
      *
      * @throws RemoteException.Refused STALE_EPOCH in an epoch lower than one obeyed there
      */
+    @Override
     public CommitResult commitPiece(StorageSession session, byte[] frame) throws RemoteException {
-        CommitPieceReply reply =
-                call(
-                        StorageGrpc.getCommitPieceMethod(),
+        return result(
+                commit(
+                        session,
                         CommitPieceRequest.newBuilder()
-                                .setContext(contexts.get())
-                                .setSession(Wire.bytes(session.id()))
-                                .setFrame(
-                                        com.google.protobuf.UnsafeByteOperations.unsafeWrap(frame))
-                                .build(),
-                        LONG);
+                                .setFrame(UnsafeByteOperations.unsafeWrap(frame))));
+    }
+
+    CommitPieceReply commit(StorageSession session, CommitPieceRequest.Builder request)
+            throws RemoteException {
+        return call(
+                StorageGrpc.getCommitPieceMethod(),
+                request.setContext(contexts.get()).setSession(Wire.bytes(session.id())).build(),
+                LONG);
+    }
+
+    /** Asks another member of this storage's pool for its part of a commit. */
+    ProveShareReply proveShare(ProveShareRequest request) throws RemoteException {
+        return call(
+                StorageGrpc.getProveShareMethod(),
+                request.toBuilder().setContext(contexts.get()).build(),
+                LONG);
+    }
+
+    static CommitResult result(CommitPieceReply reply) throws RemoteException {
         try {
             return new CommitResult(Wire.chunkIds(reply.getMissing(), 10_000));
         } catch (FormatException e) {
@@ -209,6 +248,7 @@ public final class StorageClient {
      * @throws RemoteException NOT_FOUND or CORRUPT name the frame; those before it have been handed on
      * @throws IOException what the sink threw
      */
+    @Override
     public void read(StorageSession session, Iterable<ChunkId> ids, FrameSink sink)
             throws IOException {
         Iterator<ChunkId> iterator = ids.iterator();
@@ -223,20 +263,8 @@ public final class StorageClient {
                 .run(iterator, sink);
     }
 
-    /** Reads one frame. */
-    public byte[] read(StorageSession session, ChunkId id) throws RemoteException {
-        byte[][] result = new byte[1][];
-        try {
-            read(session, List.of(id), (of, frame) -> result[0] = frame);
-        } catch (RemoteException e) {
-            throw e;
-        } catch (IOException e) {
-            throw new IllegalStateException("A sink that only stores threw", e);
-        }
-        return result[0];
-    }
-
     /** Ends a session; harmless when it has ended. */
+    @Override
     public void closeSession(StorageSession session) throws RemoteException {
         var _ =
                 call(
@@ -296,6 +324,7 @@ public final class StorageClient {
     }
 
     /** A data piece that was committed there, whole, by the id of its PIECE frame; empty when none was. */
+    @Override
     public Optional<StoredPiece> piece(ChunkId header) throws RemoteException {
         PieceReply reply;
         try {
@@ -325,6 +354,7 @@ public final class StorageClient {
     }
 
     /** What the storage holds. */
+    @Override
     public StoreStatus status() throws RemoteException {
         StoreStatusReply reply =
                 call(

@@ -1,5 +1,8 @@
 package io.holdfast.agent.storage;
 
+import io.holdfast.agent.proto.v1.ProveShareReply;
+import io.holdfast.agent.proto.v1.ProveShareRequest;
+import java.util.BitSet;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.BindableService;
 import io.grpc.MethodDescriptor;
@@ -24,7 +27,6 @@ import io.holdfast.agent.proto.v1.KnowRequest;
 import io.holdfast.agent.proto.v1.OpenSessionReply;
 import io.holdfast.agent.proto.v1.OpenSessionRequest;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
-import io.holdfast.agent.proto.v1.PieceFields;
 import io.holdfast.agent.proto.v1.PieceReply;
 import io.holdfast.agent.proto.v1.PieceRequest;
 import io.holdfast.agent.proto.v1.PutReply;
@@ -45,9 +47,7 @@ import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
-import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
@@ -55,15 +55,11 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -83,6 +79,7 @@ import java.util.function.Supplier;
  * <tr><td>Inventory</td><td>node, storage, operator</td><td>served</td></tr>
  * <tr><td>StoreStatus</td><td>node, storage, operator</td><td>served</td></tr>
  * <tr><td>Piece</td><td>node</td><td>served</td></tr>
+ * <tr><td>ProveShare</td><td>storage of the same pool</td><td>served; refused when it is to keep</td></tr>
  * </table>
  *
  * Whose higher epoch is obeyed: {@link ContextCheck}. Each client has a part of the sessions, streams and
@@ -103,13 +100,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private static final Set<String> LISTERS =
             Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE, PeerIdentity.OPERATOR);
     private static final Set<Purpose> BACKUPS = Set.of(Purpose.BACKUP);
-    private static final Set<Purpose> WRITING = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
-
-    /** Free fields that an agent adds to those that were ordered. */
-    private static final Set<String> ADDED = Set.of("job", "files", "root");
-
-    /** Of a PIECE frame: what its agent adds to what was ordered, keys and counts. */
-    private static final int MAX_ADDED_BYTES = 8192;
+    static final Set<Purpose> WRITING = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
 
     /** Ids in one Have. */
     static final int MAX_HAVE_IDS = 4096;
@@ -117,9 +108,9 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private final ChunkStore store;
     private final Supplier<Set<String>> deviceIps;
     private final StorageLimits limits;
-    private final Alarms alarms;
+
     private final TlsMaterial tls;
-    private final LongSupplier nanoClock;
+
     private final EpochNamespace namespace;
     private final ContextCheck check;
     private final Tickets tickets;
@@ -127,8 +118,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private final Slots putStreams;
     private final Slots readStreams;
     private final Slots calls;
-    private final Map<PeerIdentity, Lock> turns = new ConcurrentHashMap<>();
-    private final Proofs proofs = new Proofs();
+    private final Commits commits;
     private final BufferPool buffers;
     private final ScheduledExecutorService sweeper;
 
@@ -195,10 +185,10 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         this.store = store;
         this.deviceIps = deviceIps;
         this.limits = limits;
-        this.alarms = alarms;
+
         this.tls = tls;
         this.namespace = namespace;
-        this.nanoClock = nanoClock;
+
         this.check = new ContextCheck(tls.identity().cluster(), guard, alarms, namespace);
         this.tickets = new Tickets(tls, check, namespace, alarms, InstantSource.system());
         this.sessions =
@@ -209,6 +199,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         nanoClock,
                         this::begin,
                         store::release);
+        this.commits = new Commits(tls.identity().id(), check, sessions, alarms, nanoClock);
         this.putStreams =
                 new Slots(
                         "streams of frames", limits.putStreams(), limits.each(limits.putStreams()));
@@ -243,6 +234,16 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     @Override
     public List<Long> end(Collection<UUID> jobs) {
         return sessions.endJobs(jobs);
+    }
+
+    /** Says who knows whether this storage is a member of a pool; before it is served. */
+    public void joins(PoolSeat seat) {
+        commits.joins(seat);
+    }
+
+    /** How many sessions may commit as a member's: a pool lets none go that has some. */
+    public int writers() {
+        return sessions.count(session -> Commits.writes(session.purpose, session.ticket));
     }
 
     /** Open sessions now. */
@@ -334,13 +335,17 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                                         request.getSession(), PeerIdentity.current(), BACKUPS)) {
                             List<ChunkId> pieces =
                                     Wire.chunkIds(request.getPieces(), Tickets.MAX_PIECES);
-                            return inTurn(
+                            return commits.inTurn(
                                     use.session(),
-                                    store ->
+                                    _ ->
                                             KnowReply.newBuilder()
                                                     .setKnown(
                                                             Wire.bytes(
-                                                                    store.know(pieces),
+                                                                    commits.know(
+                                                                            use.session(),
+                                                                            pieces,
+                                                                            request
+                                                                                    .getAbsentList()),
                                                                     pieces.size()))
                                                     .build());
                         }
@@ -357,14 +362,8 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                                 sessions.use(
                                         request.getSession(), PeerIdentity.current(), WRITING)) {
                             List<ChunkId> ids = Wire.chunkIds(request.getIds(), MAX_HAVE_IDS);
-                            return inTurn(
-                                    use.session(),
-                                    store ->
-                                            HaveReply.newBuilder()
-                                                    .setMissing(
-                                                            Wire.bytes(
-                                                                    store.missing(ids), ids.size()))
-                                                    .build());
+                            return commits.inTurn(
+                                    use.session(), _ -> StorageService.have(use.session(), ids));
                         }
                     });
         }
@@ -372,7 +371,13 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         @Override
         public void commitPiece(
                 CommitPieceRequest request, StreamObserver<CommitPieceReply> replies) {
-            bounded(replies, () -> commit(request));
+            bounded(replies, () -> commits.commit(request));
+        }
+
+        /** Takes none of the calls: the member that asks has taken one of its own, and might wait for a call that waits for it. */
+        @Override
+        public void proveShare(ProveShareRequest request, StreamObserver<ProveShareReply> replies) {
+            answer(replies, () -> commits.proveShare(request));
         }
 
         @Override
@@ -448,15 +453,38 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         }
     }
 
+    private static HaveReply have(Sessions.Session session, List<ChunkId> ids) throws IOException {
+        BitSet missing = session.store.missing(ids);
+        HaveReply.Builder reply =
+                HaveReply.newBuilder().setMissing(Wire.bytes(missing, ids.size()));
+        if (!session.ticket.getPool().isEmpty()) {
+            BitSet shared = new BitSet();
+            for (int i = 0; i < ids.size(); i++) {
+                shared.set(i, !missing.get(i) && session.store.isShared(ids.get(i)));
+            }
+            reply.setShared(Wire.bytes(shared, ids.size()));
+        }
+        return reply.build();
+    }
+
     private SessionStore begin(UUID session, Purpose purpose, TicketBody ticket) {
         store.begin(session);
         List<ChunkId> pieces = Wire.chunkIds(ticket.getPieces(), Tickets.MAX_PIECES);
+        // Who restores without a map is given the chunks of the other members by this one.
+        boolean pooled =
+                !ticket.getPool().isEmpty()
+                        || purpose == Purpose.RESTORE && store.pooling().isPooled();
         return switch (purpose) {
             case REPLICATE -> SessionStore.whole(store, session);
-            case RESTORE -> SessionStore.reading(store, session, pieces, !ticket.getNamesOnly());
+            case RESTORE ->
+                    SessionStore.reading(store, session, pieces, !ticket.getNamesOnly(), pooled);
             default ->
                     SessionStore.writing(
-                            store, session, Wire.uuid(ticket.getClient(), "client id"), pieces);
+                            store,
+                            session,
+                            Wire.uuid(ticket.getClient(), "client id"),
+                            pieces,
+                            pooled);
         };
     }
 
@@ -469,7 +497,9 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         ContextCheck.requireFitting(
                                 request.getContext(), tls.identity().cluster(), namespace);
                         PeerIdentity.currentIn(AGENTS, "a session to " + purpose);
-                        requireDevice(request);
+                        // Each member of a pool serves its device; the ticket must name the same
+                        // map.
+                        requireDevice(request, request.getPool().isEmpty());
                         // Before the context: the epoch in a good ticket is a node's.
                         yield tickets.admit(
                                 request.getTicket(),
@@ -487,7 +517,13 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                                     "Say BACKUP, RESTORE or REPLICATE");
                 };
         ContextCheck.Accepted accepted = check.accept(request.getContext());
-        Sessions.Session session = sessions.open(peer, purpose, accepted.operation(), ticket);
+        Sessions.Session session =
+                sessions.open(
+                        peer,
+                        purpose,
+                        accepted.operation(),
+                        commits.routed(ticket, purpose, request.getPool()));
+        commits.admit(session);
         return OpenSessionReply.newBuilder()
                 .setSession(Wire.bytes(session.id))
                 .setStoreIncarnation(Wire.bytes(store.incarnation()))
@@ -495,7 +531,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     }
 
     /** Refuses an identifier of another method, or one whose {@code IP:} is no device here. */
-    private void requireDevice(OpenSessionRequest request) {
+    private void requireDevice(OpenSessionRequest request, boolean alone) {
         Identifier identifier = Identifier.parse(request.getIdentifier());
         String method = request.getPurpose() == Purpose.BACKUP ? "WRITE" : "READ";
         if (!identifier.method().equals(method)) {
@@ -512,6 +548,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         }
         identifier
                 .param("IP")
+                .filter(_ -> alone)
                 .ifPresent(ip -> {
                     Set<String> owned = deviceIps.get();
                     if (owned.stream().noneMatch(own -> sameHost(own, ip))) {
@@ -539,96 +576,6 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         }
     }
 
-    private CommitPieceReply commit(CommitPieceRequest request) throws IOException {
-        check.accept(request.getContext());
-        try (Sessions.Use use =
-                sessions.use(request.getSession(), PeerIdentity.current(), WRITING)) {
-            use.session().commit(nanoClock.getAsLong());
-            boolean backup = use.session().purpose == Purpose.BACKUP;
-            if (backup) {
-                requireSmall(request.getFrame().size(), use.session().ticket.getFields());
-            }
-            byte[] frame = request.getFrame().toByteArray();
-            PieceHeader piece = requirePiece(frame);
-            if (backup) {
-                requireOrdered(piece, use.session());
-            }
-            List<ChunkId> missing = inTurn(use.session(), store -> proofs.commit(store, frame));
-            return CommitPieceReply.newBuilder().setMissing(Wire.bytes(missing)).build();
-        }
-    }
-
-    private interface Question<B> {
-        B ask(SessionStore store) throws IOException;
-    }
-
-    /** What may read millions of nodes: of one client there is one such question at a time. */
-    private <B> B inTurn(Sessions.Session session, Question<B> question) throws IOException {
-        if (!session.peer.role().equals(PeerIdentity.AGENT)) {
-            return question.ask(session.store);
-        }
-        Lock turn = turns.computeIfAbsent(session.peer, _ -> new ReentrantLock());
-        turn.lock();
-        try {
-            return question.ask(session.store);
-        } finally {
-            turn.unlock();
-        }
-    }
-
-    /** Before anything is parsed: a header says what was ordered, and little more. */
-    private static void requireSmall(int bytes, PieceFields ordered) {
-        int most = 2 * ordered.getSerializedSize() + MAX_ADDED_BYTES;
-        if (bytes > most) {
-            throw Errors.refused(
-                    "The frame to commit has "
-                            + bytes
-                            + " bytes; a PIECE of this job has at most "
-                            + most,
-                    "Correct the sender");
-        }
-    }
-
-    /** Nobody commits in another's name: a piece says of itself what its ticket says. */
-    private void requireOrdered(PieceHeader piece, Sessions.Session session) {
-        TicketBody ticket = session.ticket;
-        PieceFields fields = ticket.getFields();
-        CatalogRecord record = piece.record();
-        boolean ordered =
-                ticket.getPiece().equals(Wire.bytes(record.piece()))
-                        && ticket.getJob().equals(Wire.bytes(piece.job()))
-                        && ticket.getDomain().equals(Wire.bytes(piece.domain()))
-                        && fields.getClient().equals(Wire.bytes(record.client()))
-                        && fields.getClientName().equals(record.clientName())
-                        && fields.getDataPiece().equals(record.dataPiece())
-                        && fields.getType().equals(record.type())
-                        && fields.getOwner().equals(record.owner())
-                        && fields.getLocation().equals(record.location())
-                        && fields.getBackupTimeMicros() == record.backupTimeMicros()
-                        && fields.getExpiryMicros() == record.expiryMicros()
-                        && fields.getOriginCatalog().equals(record.originCatalog())
-                        && isOrdered(record.optional(), fields.getOptionalMap());
-        if (!ordered) {
-            String message =
-                    "Refused piece "
-                            + record.piece()
-                            + " of client "
-                            + record.clientName()
-                            + " from "
-                            + session.peer
-                            + ": its ticket is for another piece";
-            alarms.raise(session.peer.uri(), Alarms.TICKET, message);
-            throw Errors.refused(message, "Commit the piece as it was ordered");
-        }
-    }
-
-    /** Beside what was ordered there may be what only the agent knows. A lock, for one, is not its to set. */
-    private static boolean isOrdered(Map<String, String> optional, Map<String, String> ordered) {
-        return optional.entrySet().containsAll(ordered.entrySet())
-                && optional.keySet().stream()
-                        .allMatch(key -> ordered.containsKey(key) || ADDED.contains(key));
-    }
-
     private PieceReply piece(PieceRequest request) throws IOException {
         check.acceptStale(request.getContext());
         PeerIdentity.currentIn(NODES, "a piece by its id");
@@ -647,17 +594,5 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                 .setLogPack(end.pack())
                 .setLogOffset(end.offset())
                 .build();
-    }
-
-    private static PieceHeader requirePiece(byte[] frame) {
-        try {
-            if (Frame.parse(frame, 0, frame.length).kind() == FrameKind.PIECE) {
-                return PieceHeader.parse(frame);
-            }
-        } catch (StoreException.Corrupt | IllegalArgumentException e) {
-            throw Errors.refused(
-                    "The frame to commit was refused: " + e.getMessage(), "Send a PIECE frame");
-        }
-        throw Errors.refused("The frame to commit is no PIECE", "Send other frames by Put");
     }
 }

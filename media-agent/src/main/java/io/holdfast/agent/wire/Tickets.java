@@ -1,5 +1,6 @@
 package io.holdfast.agent.wire;
 
+import io.holdfast.standard.PoolMap;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.agent.Alarms;
@@ -163,7 +164,10 @@ public final class Tickets {
         require("cluster", own.identity().cluster(), Wire.uuid(body.getCluster(), "cluster id"));
         require("namespace", namespace, body.getNamespace());
         require("agent", agent.id(), body.getAgent());
-        require("storage", own.identity().id(), body.getStorage());
+        if (body.getPool().isEmpty()
+                || !PoolMap.parse(body.getPool()).nodes().contains(own.identity().id())) {
+            require("storage", own.identity().id(), body.getStorage());
+        }
         require("job", job, Wire.uuid(body.getJob(), "job id"));
         require("purpose", purpose, body.getPurpose());
         var _ = Wire.uuid(body.getClient(), "client id");

@@ -1,5 +1,6 @@
 package io.holdfast.replication.ship;
 
+import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.storage.CommitResult;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
@@ -44,13 +45,16 @@ final class FrameSender implements Overtaker.Line {
         /** False once the shipper is paused or closed. */
         boolean goOn();
 
+        /** Whether a piece is not to be committed there. */
+        boolean skips(ChunkId piece);
+
         /** Notes that the peer has answered. */
         void heard();
     }
 
     private final ChunkStore local;
     private final String peerName;
-    private final StorageClient client;
+    private final Storage client;
     private final ShipBook book;
     private final CatchUpMeter meter;
     private final Overtaker overtaker;
@@ -62,7 +66,7 @@ final class FrameSender implements Overtaker.Line {
     FrameSender(
             ChunkStore local,
             String peerName,
-            StorageClient client,
+            Storage client,
             ShipBook book,
             CatchUpMeter meter,
             Overtaker overtaker,
@@ -92,7 +96,7 @@ final class FrameSender implements Overtaker.Line {
     /** Goes back to the oldest frame that could not be shipped, to try again from there. */
     void rewind() {
         next = book.floor();
-        book.forgetUnshipped(this::isSwept);
+        book.forgetUnshipped(id -> connection.skips(id) || isSwept(id));
     }
 
     /**
@@ -256,6 +260,10 @@ final class FrameSender implements Overtaker.Line {
             meter.had(frame.after(), frame.frameBytes());
             return;
         }
+        if (connection.skips(id)) {
+            meter.had(frame.after(), frame.frameBytes());
+            return;
+        }
         byte[] bytes;
         try {
             bytes = local.read(id);
@@ -288,11 +296,14 @@ final class FrameSender implements Overtaker.Line {
                 progress = false;
             }
             if (!progress || round == COMMIT_ROUNDS) {
-                log.warn(
-                        "Piece {} stays unshipped to {}: {} frames are missing there",
-                        id,
-                        peerName,
-                        lacks.size());
+                // In a pool the member that comes last commits it.
+                boolean ofOthers = lacks.stream().allMatch(local.pooling()::isElsewhere);
+                log.atLevel(ofOthers ? org.slf4j.event.Level.DEBUG : org.slf4j.event.Level.WARN)
+                        .log(
+                                "Piece {} stays unshipped to {}: {} frames are missing there",
+                                id,
+                                peerName,
+                                lacks.size());
                 book.stuck(
                         next,
                         new ShipStatus.Unshipped(

@@ -86,7 +86,7 @@ final class Overtaker {
         long usedNanos;
         boolean over;
 
-        /** Until the next look: its client has no room at the peer. */
+        /** Until the next look: its client has no room at the peer, or other members have to send the rest. */
         boolean waits;
 
         Piece(ChunkId id) {
@@ -212,8 +212,9 @@ final class Overtaker {
             sent.add(number(piece.id));
         }
         for (ChunkId id : lacking) {
-            piece.toOffer.add(number(id));
+            toOffer(piece, id);
         }
+        piece.waits = piece.toOffer.isEmpty();
     }
 
     /** Below a node that the peer has, nothing is offered: the commit names what lacks there. */
@@ -238,7 +239,7 @@ final class Overtaker {
             sent.add(number);
             if (frames.kind(number) == FrameKind.NODE) {
                 for (ChunkId child : frames.children(ids.get(i))) {
-                    piece.toOffer.add(number(child));
+                    toOffer(piece, child);
                 }
             }
         }
@@ -253,6 +254,13 @@ final class Overtaker {
             line.put(frame);
         }
         return !piece.waits;
+    }
+
+    /** What another member of the pool has, that one sends. */
+    private void toOffer(Piece piece, ChunkId id) throws StoreException.Missing {
+        if (frames.find(id) >= 0 || !local.pooling().isElsewhere(id)) {
+            piece.toOffer.add(number(id));
+        }
     }
 
     private int number(ChunkId id) throws StoreException.Missing {

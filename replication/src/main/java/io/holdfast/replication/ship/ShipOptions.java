@@ -1,5 +1,6 @@
 package io.holdfast.replication.ship;
 
+import io.holdfast.agent.storage.StorageClient;
 import java.time.Duration;
 
 /**
@@ -54,6 +55,11 @@ public record ShipOptions(
                 backoffMost,
                 retryDamage,
                 wanted.compareTo(sessionAge) < 0 ? wanted : sessionAge);
+    }
+
+    /** The bounds of a client of the peer. */
+    public StorageClient.Options ofClient() {
+        return new StorageClient.Options(callTimeout, callTimeout, inFlightBytes);
     }
 
     /** Checks the batch. */

@@ -1,8 +1,9 @@
 package io.holdfast.replication.ship;
 
+import io.holdfast.agent.storage.Storage;
+import java.util.function.Predicate;
 import io.grpc.Channel;
 import io.grpc.Context;
-import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.agent.storage.StoreStatus;
@@ -12,15 +13,12 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
-import io.holdfast.chunk.Mender;
 import io.holdfast.standard.Epoch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -60,7 +58,6 @@ public final class Shipper implements AutoCloseable {
 
     private static final long GATHER_BYTES = 2 << 20;
     private static final int RETRY_GROWTH = 60;
-    private static final int PAGE_BATCHES = 32;
 
     private final ChunkStore local;
     private final String peerName;
@@ -68,10 +65,11 @@ public final class Shipper implements AutoCloseable {
     private final Path cursorFolder;
     private final ShipOptions options;
     private final InstantSource clock;
-    private final StorageClient client;
+    private final Storage client;
     private final ShipBook book = new ShipBook();
     private final CatchUpMeter meter = new CatchUpMeter();
     private volatile Supplier<List<ChunkId>> expected = List::of;
+    private volatile Predicate<ChunkId> skipped = _ -> false;
 
     /** The clock by which the log takes turns with other work. A test sets one that counts steps. */
     volatile LongSupplier turns = System::nanoTime;
@@ -123,6 +121,25 @@ public final class Shipper implements AutoCloseable {
             Path cursorFolder,
             ShipOptions options,
             InstantSource clock) {
+        this(
+                local,
+                peerName,
+                new StorageClient(peer, Wire.contexts(cluster, epoch), options.ofClient()),
+                epoch,
+                cursorFolder,
+                options,
+                clock);
+    }
+
+    /** The same for a peer that may be a pool. */
+    public Shipper(
+            ChunkStore local,
+            String peerName,
+            Storage peer,
+            Supplier<Epoch> epoch,
+            Path cursorFolder,
+            ShipOptions options,
+            InstantSource clock) {
         this.local = local;
         this.peerName = peerName;
         this.epoch = epoch;
@@ -136,14 +153,7 @@ public final class Shipper implements AutoCloseable {
                         options.retryDamage(),
                         () -> turns.getAsLong());
         this.room = new PeerRoom(options.retryDamage(), System::nanoTime);
-        this.client =
-                new StorageClient(
-                        peer,
-                        Wire.contexts(cluster, epoch),
-                        new StorageClient.Options(
-                                options.callTimeout(),
-                                options.callTimeout(),
-                                options.inFlightBytes()));
+        this.client = peer;
         this.thread =
                 Thread.ofPlatform()
                         .daemon()
@@ -181,73 +191,9 @@ public final class Shipper implements AutoCloseable {
         expected = pieces;
     }
 
-    /**
-     * Reads frames from the peer's store, as {@code Mender.Other} does, in the caller's thread.
-     *
-     * @throws IOException when the peer does not answer
-     */
-    public void fetch(List<ChunkId> ids, Mender.Sink sink) throws IOException {
-        StorageSession session = client.replicate(UUID.randomUUID());
-        try {
-            BitSet missing = client.missing(session, ids);
-            List<ChunkId> there = new ArrayList<>();
-            for (int i = missing.nextClearBit(0); i < ids.size(); i = missing.nextClearBit(i + 1)) {
-                there.add(ids.get(i));
-            }
-            while (!there.isEmpty()) {
-                there = fetch(session, there, sink);
-            }
-        } finally {
-            release(session);
-        }
-    }
-
-    /** Some frames of the peer's log after a position, in the caller's thread; none at its end. */
-    public List<ChunkStore.Tailed> tail(LogPosition from) throws IOException {
-        List<ChunkStore.Tailed> page = new ArrayList<>();
-        int most = PAGE_BATCHES * options.batchFrames();
-        Context.CancellableContext call = calls.withCancellation();
-        Context before = call.attach();
-        try {
-            client.inventory(
-                    from,
-                    frame -> {
-                        page.add(frame);
-                        if (page.size() == most) {
-                            call.cancel(null);
-                        }
-                    });
-        } catch (RemoteException e) {
-            if (page.size() < most) {
-                throw e;
-            }
-        } finally {
-            call.detachAndCancel(before, null);
-        }
-        return page;
-    }
-
-    /** Until one is damaged there, too. @return those behind it */
-    private List<ChunkId> fetch(StorageSession session, List<ChunkId> ids, Mender.Sink sink)
-            throws IOException {
-        int[] read = {0};
-        try {
-            client.read(
-                    session,
-                    ids,
-                    (_, frame) -> {
-                        read[0]++;
-                        sink.accept(frame);
-                    });
-            return List.of();
-        } catch (RemoteException.Refused e) {
-            boolean notWhole =
-                    e.code() == ErrorDetail.Code.CORRUPT || e.code() == ErrorDetail.Code.NOT_FOUND;
-            if (!notWhole || read[0] == ids.size()) {
-                throw e;
-            }
-            return ids.subList(read[0] + 1, ids.size());
-        }
+    /** Says which PIECE frames are not offered: the other members of a pool would not send their parts of them. */
+    public void skip(Predicate<ChunkId> pieces) {
+        skipped = pieces;
     }
 
     /** How far the peer is. */
@@ -543,6 +489,11 @@ public final class Shipper implements AutoCloseable {
         @Override
         public StorageSession session() {
             return session;
+        }
+
+        @Override
+        public boolean skips(ChunkId piece) {
+            return skipped.test(piece);
         }
 
         @Override

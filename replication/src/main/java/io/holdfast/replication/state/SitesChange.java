@@ -183,6 +183,12 @@ final class SitesChange {
                 .forEach(r ->
                         all.resources.delete(
                                 new Command.DeleteResource(r.id(), Command.ANY_VERSION)));
+        for (Resource pool : resources(Resource.Type.POOL)) {
+            if (PoolResource.of(pool).members().stream()
+                    .allMatch(member -> next.node(member.node()).isEmpty())) {
+                all.resources.delete(new Command.DeleteResource(pool.id(), Command.ANY_VERSION));
+            }
+        }
         for (JobRecord job : all.view().jobs()) {
             if (job.isProtected()) {
                 all.jobs.keep(job.protectedAt(0));

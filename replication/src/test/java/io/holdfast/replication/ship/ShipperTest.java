@@ -1,5 +1,7 @@
 package io.holdfast.replication.ship;
 
+import io.holdfast.agent.storage.StorageClient;
+import io.holdfast.agent.wire.Wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
@@ -701,19 +703,23 @@ class ShipperTest {
             deep = TestFrames.piece(level, List.of(deep.node()));
         }
         ChunkId header = commit(peer, deep);
-        Shipper shipper = shipper(local);
+        OtherStore there =
+                new OtherStore(
+                        new StorageClient(
+                                channel, Wire.contexts(CLUSTER, epoch::get), options.ofClient()),
+                        options);
         AtomicInteger questions = new AtomicInteger();
         Mender.Other other =
                 new Mender.Other() {
                     @Override
                     public void read(List<ChunkId> ids, Mender.Sink sink) throws IOException {
                         assertThat(questions.incrementAndGet()).isLessThan(100);
-                        shipper.fetch(ids, sink);
+                        there.read(ids, sink);
                     }
 
                     @Override
                     public List<ChunkStore.Tailed> tail(LogPosition from) throws IOException {
-                        return shipper.tail(from);
+                        return there.tail(from);
                     }
                 };
 

@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 
 /** Real frames for tests, from seeds. */
-final class TestFrames {
+public final class TestFrames {
     static final UUID DOMAIN = new UUID(1, 2);
     private static final UUID CLIENT = new UUID(5, 6);
     private static final ClientKeys KEYS =
@@ -28,8 +28,8 @@ final class TestFrames {
                     new SecureRandom());
 
     /** Chunks, then the one node that names them, then the PIECE. */
-    record Piece(List<byte[]> chunks, byte[] node, byte[] header) {
-        List<byte[]> below() {
+    public record Piece(List<byte[]> chunks, byte[] node, byte[] header) {
+        public List<byte[]> below() {
             List<byte[]> frames = new ArrayList<>(chunks);
             frames.add(node);
             return frames;
@@ -42,7 +42,7 @@ final class TestFrames {
 
     private TestFrames() {}
 
-    static byte[] data(long seed, int length) {
+    public static byte[] data(long seed, int length) {
         byte[] plain = new byte[length];
         new SplittableRandom(seed).nextBytes(plain);
         try (Sealer sealer = new Sealer(KEYS)) {
@@ -54,7 +54,7 @@ final class TestFrames {
         return Frame.id(frame);
     }
 
-    static Piece piece(long seed, int chunks, int bytes) {
+    public static Piece piece(long seed, int chunks, int bytes) {
         List<byte[]> frames = new ArrayList<>();
         for (int i = 0; i < chunks; i++) {
             frames.add(data(seed * 100_000 + i, bytes));
@@ -63,17 +63,17 @@ final class TestFrames {
     }
 
     /** A piece of these chunks. */
-    static Piece piece(long seed, List<byte[]> frames) {
+    public static Piece piece(long seed, List<byte[]> frames) {
         return piece(CLIENT, seed, frames);
     }
 
     /** A piece of another client, of so many chunks of 1 kB. */
-    static Piece ofAnother(long seed, int chunks) {
+    public static Piece ofAnother(long seed, int chunks) {
         return ofAnother(seed, chunks, 1_000);
     }
 
     /** The same with chunks of so many bytes. */
-    static Piece ofAnother(long seed, int chunks, int bytes) {
+    public static Piece ofAnother(long seed, int chunks, int bytes) {
         return piece(new UUID(66, 6), seed, piece(seed, chunks, bytes).chunks());
     }
 

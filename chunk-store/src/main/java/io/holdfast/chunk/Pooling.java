@@ -1,0 +1,54 @@
+package io.holdfast.chunk;
+
+import java.util.Optional;
+import io.holdfast.chunk.gc.EndedJobs;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** What a store is told of the pool that it may belong to. A member has all PIECE and NODE frames, and its share of the chunks. */
+public interface Pooling {
+    /** Of a store that is all there is. */
+    Pooling NONE = (_, _) -> new Alone();
+
+    /** Asked before each mark, with its pieces that are no roots. It may bring the store roots that only others had. */
+    Marking beforeMark(Set<ChunkId> expired, EndedJobs ended) throws IOException;
+
+    /** Whether the store has company now. */
+    default boolean isPooled() {
+        return false;
+    }
+
+    /** A frame from another member, where one has it whole; it is not kept. */
+    default Optional<byte[]> fromOthers(ChunkId id) throws IOException {
+        return Optional.empty();
+    }
+
+    /** Whether a frame is another member's to have, so that this store may lack it. */
+    default boolean isElsewhere(ChunkId id) {
+        return false;
+    }
+
+    /** False while this member does not know that it has its share, or another one is silent or hurt. */
+    default boolean isSound() {
+        return true;
+    }
+
+    /** How a mark is to go. */
+    sealed interface Marking {}
+
+    /** All that a root reaches must be here, and stays. */
+    record Alone() implements Marking {}
+
+    /** Not now: this member may not know all roots. */
+    record Later(List<String> reasons) implements Marking {}
+
+    /**
+     * The store has all nodes that any member has below a root. What they reach here stays, with one exception.
+     *
+     * @param handedOver PIECE frames of which every other member was just seen to have its share. Below these, chunks do not stay
+     *     for which {@code owns} is false
+     */
+    record Shared(Predicate<ChunkId> owns, Set<ChunkId> handedOver) implements Marking {}
+}

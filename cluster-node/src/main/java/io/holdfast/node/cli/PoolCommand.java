@@ -1,0 +1,204 @@
+package io.holdfast.node.cli;
+
+import io.holdfast.node.api.StatusView;
+import picocli.CommandLine.Command;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolResource;
+import io.holdfast.standard.Resource;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Option;
+
+/** Shows the pools. */
+@Command(
+        name = "pool",
+        description = {
+            "Show the pools of storages: their members, each one's share, and whether chunks are moving.",
+            "To make or change one: holdfast device set NAME --storages l1,l2,l4"
+        },
+        footer = {"", "Example: holdfast storage pool --wait 3600"})
+final class PoolCommand extends ApiCommand {
+    /** What a new device with storages takes from the device that one of them serves. */
+    static final Set<String> INHERITED = Set.of("ip", "storage", "location");
+
+    @Option(
+            names = "--wait",
+            paramLabel = "SECONDS",
+            defaultValue = "0",
+            description =
+                    "Wait so long until every pool is as its device wishes; the exit code says whether it is.")
+    private long waitSeconds;
+
+    /**
+     * A pool.
+     *
+     * @param storage its address in identifiers, at its site
+     * @param state {@code steady}, {@code moving} or {@code draining}
+     * @param version of the map by which chunks are sent
+     */
+    record Shown(String storage, String state, long version, List<Member> members) {}
+
+    /**
+     * One of its storages.
+     *
+     * @param state {@code member}, {@code joining} or {@code leaving}
+     * @param partitions that it owns, of 1024
+     * @param bytes that it holds; -1 when it does not answer
+     */
+    record Member(
+            String node,
+            String site,
+            String endpoint,
+            String state,
+            int partitions,
+            boolean reachable,
+            long bytes,
+            long freeBytes) {}
+
+    @Override
+    int run(ClusterClient cluster, Output output) throws InterruptedException {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
+        List<PoolResource> pools = pools(cluster);
+        while (!isSettled(pools, cluster) && System.nanoTime() - deadline < 0) {
+            Thread.sleep(500);
+            pools = pools(cluster);
+        }
+        StatusView status = cluster.read(api -> api.status());
+        List<Shown> shown = pools.stream().map(pool -> shown(pool, status.stores())).toList();
+        output.result(
+                shown,
+                shown.isEmpty()
+                        ? "There is no pool: each storage stands alone. See: holdfast storage pool --help"
+                        : text(shown));
+        return waitSeconds == 0 || isSettled(pools, cluster) ? ExitCode.DONE : ExitCode.INCOMPLETE;
+    }
+
+    private static List<PoolResource> pools(ClusterClient cluster) {
+        return cluster.read(api -> api.resources(Resource.Type.POOL.word())).stream()
+                .map(view -> PoolResource.of(view.toResource()))
+                .toList();
+    }
+
+    private static List<DeviceResource> devices(ClusterClient cluster) {
+        return cluster.read(api -> api.resources(Resource.Type.DEVICE.word())).stream()
+                .map(view -> DeviceResource.of(view.toResource()))
+                .toList();
+    }
+
+    /** Steady is not enough: the leader may not have taken up a wish yet. */
+    private static boolean isSettled(List<PoolResource> pools, ClusterClient cluster) {
+        if (!pools.stream().allMatch(pool -> pool.state().equals("steady"))) {
+            return false;
+        }
+        StatusView status = cluster.read(api -> api.status());
+        Set<Set<String>> served = new HashSet<>();
+        pools.forEach(pool -> served.add(Set.copyOf(pool.map().nodes())));
+        for (StatusView.Member node : status.members()) {
+            boolean alone = pools.stream().noneMatch(pool -> pool.member(node.node()).isPresent());
+            if (alone
+                    && status.stores().stream()
+                            .anyMatch(
+                                    store -> host(store.endpoint()).equals(host(node.address())))) {
+                served.add(Set.of(node.node()));
+            }
+        }
+        return devices(cluster).stream()
+                .allMatch(device ->
+                        served.containsAll(
+                                device.storages().stream()
+                                        .collect(
+                                                Collectors.groupingBy(
+                                                        node ->
+                                                                NodeCommand.named(status, node)
+                                                                        .site(),
+                                                        Collectors.toSet()))
+                                        .values()));
+    }
+
+    private static String host(String endpoint) {
+        return Endpoint.parse(endpoint).host();
+    }
+
+    static Shown shown(PoolResource pool, List<StatusView.Store> stores) {
+        List<Member> members = new ArrayList<>();
+        for (PoolMap.Member member : pool.members()) {
+            String node = member.node();
+            String at = member.endpoint().toString();
+            StatusView.Store store =
+                    stores.stream()
+                            .filter(one -> one.endpoint().equals(at))
+                            .findFirst()
+                            .orElse(new StatusView.Store("", at, false, -1, -1, -1));
+            String state =
+                    !pool.goal().nodes().contains(node)
+                            ? "leaving"
+                            : pool.map().nodes().contains(node) ? "member" : "joining";
+            members.add(
+                    new Member(
+                            node,
+                            store.site(),
+                            at,
+                            state,
+                            pool.map().share(node),
+                            store.reachable(),
+                            store.packBytes(),
+                            store.freeBytes()));
+        }
+        return new Shown(pool.storage().toString(), pool.state(), pool.map().version(), members);
+    }
+
+    private static String text(List<Shown> pools) {
+        Text.Table table =
+                new Text.Table("POOL", "STATE", "NODE", "SITE", "IS", ">SHARE", ">HOLDS", ">FREE");
+        for (Shown pool : pools) {
+            for (Member member : pool.members()) {
+                table.row(
+                        pool.storage(),
+                        pool.state(),
+                        member.node(),
+                        member.site(),
+                        member.state() + (member.reachable() ? "" : ", no answer"),
+                        Math.round(100.0 * member.partitions() / PoolMap.PARTITIONS) + " %",
+                        member.reachable() ? Text.bytes(member.bytes()) : "-",
+                        member.reachable() ? Text.bytes(member.freeBytes()) : "-");
+            }
+        }
+        return table.toString();
+    }
+
+    /** The fields of a new device, with those that it takes from the device which one of its storages serves already. */
+    static Map<String, String> completed(Map<String, String> given, ClusterClient cluster) {
+        if (given.keySet().containsAll(INHERITED)) {
+            return given;
+        }
+        Set<String> hosts = new HashSet<>();
+        if (given.containsKey("storages")) {
+            StatusView status = cluster.read(api -> api.status());
+            for (String node : given.get("storages").split(",", -1)) {
+                hosts.add(host(NodeCommand.named(status, node.strip()).address()));
+            }
+        }
+        DeviceResource served =
+                devices(cluster).stream()
+                        .filter(device -> hosts.contains(device.storage().host()))
+                        .findFirst()
+                        .orElseThrow(() ->
+                                new Problem(
+                                        ExitCode.USAGE,
+                                        "A device needs --ip, --storage and --location, or --storages of which one serves a device already.",
+                                        "See: holdfast device add --help"));
+        Map<String, String> all = new LinkedHashMap<>(given);
+        all.putIfAbsent("ip", served.ip());
+        all.putIfAbsent("storage", served.storage().toString());
+        all.putIfAbsent("location", served.location());
+        return all;
+    }
+}

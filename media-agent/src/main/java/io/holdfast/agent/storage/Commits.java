@@ -1,0 +1,326 @@
+package io.holdfast.agent.storage;
+
+import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.Alarms;
+import io.holdfast.agent.proto.v1.CommitPieceReply;
+import io.holdfast.agent.proto.v1.CommitPieceRequest;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
+import io.holdfast.agent.proto.v1.PieceFields;
+import io.holdfast.agent.proto.v1.ProveShareReply;
+import io.holdfast.agent.proto.v1.ProveShareRequest;
+import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.agent.wire.ContextCheck;
+import io.holdfast.agent.wire.Errors;
+import io.holdfast.agent.wire.Wire;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.ShareProof;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.PoolMap;
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+
+/** How a storage takes a piece: alone, or with the other members of its pool ({@link PoolCommit}). Thread-safe. */
+final class Commits {
+    /** Free fields that an agent adds to those that were ordered. */
+    private static final Set<String> ADDED = Set.of("job", "files", "root");
+
+    /** Of a PIECE frame: what its agent adds to what was ordered, keys and counts. */
+    private static final int MAX_ADDED_BYTES = 8192;
+
+    private final String self;
+    private final ContextCheck check;
+    private final Sessions sessions;
+    private final Alarms alarms;
+    private final LongSupplier nanoClock;
+    private final Map<PeerIdentity, Lock> turns = new ConcurrentHashMap<>();
+    private final Proofs proofs = new Proofs();
+    private volatile PoolSeat seat = PoolSeat.NONE;
+
+    /** @param self the id in this storage's certificate */
+    Commits(
+            String self,
+            ContextCheck check,
+            Sessions sessions,
+            Alarms alarms,
+            LongSupplier nanoClock) {
+        this.self = self;
+        this.check = check;
+        this.sessions = sessions;
+        this.alarms = alarms;
+        this.nanoClock = nanoClock;
+    }
+
+    void joins(PoolSeat pool) {
+        seat = pool;
+    }
+
+    /** What a session is opened with: its ticket, with the map that it goes by, or with none. */
+    TicketBody routed(TicketBody ticket, Purpose purpose, String map) {
+        if (!map.isEmpty()
+                && (purpose != Purpose.REPLICATE && !map.equals(ticket.getPool())
+                        || !PoolMap.parse(map).nodes().contains(self))) {
+            throw Errors.refused(
+                    "The session's map is not its ticket's, or has no storage " + self,
+                    "Correct the sender");
+        }
+        return ticket.toBuilder().setPool(map).build();
+    }
+
+    /** Whether a session counts among a member's writers. A node or storage without a map comes to read. */
+    static boolean writes(Purpose purpose, TicketBody ticket) {
+        return purpose == Purpose.BACKUP
+                || purpose == Purpose.REPLICATE && !ticket.getPool().isEmpty();
+    }
+
+    /** Ends a new session that would write where it must not. Afterwards, so that nobody counts no writers while one comes in. */
+    void admit(Sessions.Session session) {
+        try {
+            if (writes(session.purpose, session.ticket)) {
+                requireStaying(session);
+            }
+        } catch (StatusRuntimeException e) {
+            sessions.close(session.id, session.peer);
+            throw e;
+        }
+    }
+
+    private void requireStaying(Sessions.Session session) {
+        boolean stays =
+                seat.pool()
+                        .map(pool ->
+                                pool.map().nodes().contains(self)
+                                        || pool.goal().nodes().contains(self))
+                        .orElse(session.ticket.getPool().isEmpty());
+        if (!stays) {
+            throw Errors.status(
+                    ErrorDetail.Code.UNAVAILABLE,
+                    "Storage " + self + " leaves its pool, or has not heard of it yet",
+                    "Run the job again",
+                    null);
+        }
+    }
+
+    /** Which of these pieces a backup can build on. In a pool, those of which this member has all that it would be sent. */
+    BitSet know(Sessions.Session session, List<ChunkId> pieces, List<String> absent)
+            throws IOException {
+        BitSet known = session.store.know(pieces);
+        if (!session.ticket.getPool().isEmpty()) {
+            var question =
+                    new ShareProof.Question(
+                            share(session, absent), UUID.randomUUID(), new BitSet());
+            for (int i = known.nextSetBit(0); i >= 0; i = known.nextSetBit(i + 1)) {
+                ChunkId root = PieceHeader.parse(session.store.read(pieces.get(i))).root();
+                known.set(i, session.store.prove(root, question).missing().isEmpty());
+            }
+        }
+        return known;
+    }
+
+    private Predicate<ChunkId> share(Sessions.Session session, List<String> absent) {
+        if (absent.size() >= PoolMap.MAX_MEMBERS || absent.contains(self)) {
+            throw Errors.refused(
+                    "Storage " + self + " is asked, and is said to be left out",
+                    "Correct the sender");
+        }
+        PoolMap map = PoolMap.parse(session.ticket.getPool());
+        Set<String> without = Set.copyOf(absent);
+        return id -> map.owner(id.prefix(), without).node().equals(self);
+    }
+
+    CommitPieceReply commit(CommitPieceRequest request) throws IOException {
+        var _ =
+                request.getProveOnly()
+                        ? check.acceptStale(request.getContext())
+                        : check.accept(request.getContext());
+        try (Sessions.Use use =
+                sessions.use(
+                        request.getSession(), PeerIdentity.current(), StorageService.WRITING)) {
+            Sessions.Session session = use.session();
+            session.commit(nanoClock.getAsLong());
+            PieceHeader piece = requireFitting(request.getFrame(), session);
+            if (!session.ticket.getPool().isEmpty()) {
+                PoolCommit commit =
+                        new PoolCommit(
+                                self,
+                                seat,
+                                session,
+                                request,
+                                asked -> answer(asked, session, piece));
+                return request.getProveOnly()
+                        ? commit.run()
+                        : proofs.alone(piece.id(), commit::run);
+            }
+            if (request.getProveOnly()) {
+                throw Errors.refused(
+                        "Only a pool proves a piece without keeping it", "Correct the sender");
+            }
+            if (!writes(session.purpose, session.ticket)) {
+                requireStaying(session);
+            }
+            byte[] frame = request.getFrame().toByteArray();
+            List<ChunkId> missing = inTurn(session, store -> proofs.commit(store, frame));
+            return CommitPieceReply.newBuilder().setMissing(Wire.bytes(missing)).build();
+        }
+    }
+
+    /** This member's part of a commit at another one. */
+    ProveShareReply proveShare(ProveShareRequest request) throws IOException {
+        PeerIdentity.currentIn(Set.of(PeerIdentity.STORAGE), "the proof of a share");
+        PeerIdentity asking = PeerIdentity.current();
+        var _ =
+                request.getKeep()
+                        ? check.accept(request.getContext())
+                        : check.acceptStale(request.getContext());
+        if (seat.pool().flatMap(pool -> pool.member(asking.id())).isEmpty()) {
+            throw Errors.status(
+                    ErrorDetail.Code.UNAVAILABLE,
+                    "Storage " + asking.id() + " is not known to be in a pool with " + self,
+                    "See: holdfast storage pool",
+                    null);
+        }
+        try (Sessions.Use use =
+                sessions.use(
+                        request.getSession(),
+                        PeerIdentity.parse(request.getSender()),
+                        StorageService.WRITING)) {
+            Sessions.Session session = use.session();
+            if (!session.ticket.getPool().equals(request.getPool())) {
+                throw Errors.refused(
+                        "The sessions of one commit have different maps", "Correct the sender");
+            }
+            return answer(request, session, requireFitting(request.getFrame(), session));
+        }
+    }
+
+    private ProveShareReply answer(
+            ProveShareRequest request, Sessions.Session session, PieceHeader piece)
+            throws IOException {
+        if (request.getKeep()) {
+            session.store.keep(request.getFrame().toByteArray());
+            return ProveShareReply.getDefaultInstance();
+        }
+        var question =
+                new ShareProof.Question(
+                        share(session, request.getAbsentList()),
+                        Wire.uuid(request.getSalt(), "salt"),
+                        Wire.bits(request.getTell()));
+        ShareProof.Answer answer = inTurn(session, store -> store.prove(piece.root(), question));
+        return ProveShareReply.newBuilder()
+                .setMissing(Wire.bytes(answer.missing()))
+                .addAllDigests(answer.digests())
+                .setNodes(answer.nodes())
+                .setTold(Wire.bytes(answer.told()))
+                .build();
+    }
+
+    private PieceHeader requireFitting(ByteString frame, Sessions.Session session) {
+        boolean backup = session.purpose == Purpose.BACKUP;
+        if (backup) {
+            requireSmall(frame.size(), session.ticket.getFields());
+        }
+        PieceHeader piece = requirePiece(frame.toByteArray());
+        if (backup) {
+            requireOrdered(piece, session);
+        }
+        return piece;
+    }
+
+    interface Question<B> {
+        B ask(SessionStore store) throws IOException;
+    }
+
+    /** What may read millions of nodes: of one client there is one such question at a time. */
+    <B> B inTurn(Sessions.Session session, Question<B> question) throws IOException {
+        if (!session.peer.role().equals(PeerIdentity.AGENT)) {
+            return question.ask(session.store);
+        }
+        Lock turn = turns.computeIfAbsent(session.peer, _ -> new ReentrantLock());
+        turn.lock();
+        try {
+            return question.ask(session.store);
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    /** Before anything is parsed: a header says what was ordered, and little more. */
+    private static void requireSmall(int bytes, PieceFields ordered) {
+        int most = 2 * ordered.getSerializedSize() + MAX_ADDED_BYTES;
+        if (bytes > most) {
+            throw Errors.refused(
+                    "The frame to commit has "
+                            + bytes
+                            + " bytes; a PIECE of this job has at most "
+                            + most,
+                    "Correct the sender");
+        }
+    }
+
+    /** Nobody commits in another's name: a piece says of itself what its ticket says. */
+    private void requireOrdered(PieceHeader piece, Sessions.Session session) {
+        TicketBody ticket = session.ticket;
+        PieceFields fields = ticket.getFields();
+        CatalogRecord record = piece.record();
+        boolean ordered =
+                ticket.getPiece().equals(Wire.bytes(record.piece()))
+                        && ticket.getJob().equals(Wire.bytes(piece.job()))
+                        && ticket.getDomain().equals(Wire.bytes(piece.domain()))
+                        && fields.getClient().equals(Wire.bytes(record.client()))
+                        && fields.getClientName().equals(record.clientName())
+                        && fields.getDataPiece().equals(record.dataPiece())
+                        && fields.getType().equals(record.type())
+                        && fields.getOwner().equals(record.owner())
+                        && fields.getLocation().equals(record.location())
+                        && fields.getBackupTimeMicros() == record.backupTimeMicros()
+                        && fields.getExpiryMicros() == record.expiryMicros()
+                        && fields.getOriginCatalog().equals(record.originCatalog())
+                        && isOrdered(record.optional(), fields.getOptionalMap());
+        if (!ordered) {
+            String message =
+                    "Refused piece "
+                            + record.piece()
+                            + " of client "
+                            + record.clientName()
+                            + " from "
+                            + session.peer
+                            + ": its ticket is for another piece";
+            alarms.raise(session.peer.uri(), Alarms.TICKET, message);
+            throw Errors.refused(message, "Commit the piece as it was ordered");
+        }
+    }
+
+    /** Beside what was ordered there may be what only the agent knows. A lock, for one, is not its to set. */
+    private static boolean isOrdered(Map<String, String> optional, Map<String, String> ordered) {
+        return optional.entrySet().containsAll(ordered.entrySet())
+                && optional.keySet().stream()
+                        .allMatch(key -> ordered.containsKey(key) || ADDED.contains(key));
+    }
+
+    private static PieceHeader requirePiece(byte[] frame) {
+        try {
+            if (Frame.parse(frame, 0, frame.length).kind() == FrameKind.PIECE) {
+                return PieceHeader.parse(frame);
+            }
+        } catch (StoreException.Corrupt | IllegalArgumentException e) {
+            throw Errors.refused(
+                    "The frame to commit was refused: " + e.getMessage(), "Send a PIECE frame");
+        }
+        throw Errors.refused("The frame to commit is no PIECE", "Send other frames by Put");
+    }
+}

@@ -1,0 +1,675 @@
+package io.holdfast.replication.pool;
+
+import io.grpc.Context;
+import io.holdfast.agent.piece.Pace;
+import io.holdfast.agent.storage.Answers;
+import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.CollectedStore;
+import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.Pooling;
+import io.holdfast.chunk.gc.EndedJobs;
+import io.holdfast.chunk.gc.FrameSet;
+import io.holdfast.replication.ship.OtherStore;
+import io.holdfast.replication.ship.ShipOptions;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolResource;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps one member of a pool level with the others: it has every piece that one of them has, with all nodes, and the chunks
+ * that the record's newest map gives it. It fetches what it lacks, from the others or else from the other site, at a bounded
+ * rate. That is all there is to joining, to taking over from one who leaves or is lost, and to coming back.
+ *
+ * <p>It never gives anything away. What is no longer its own goes with the garbage, once the owners have it ({@link
+ * #beforeMark}). Nothing of this is durable: after a start, and with each new map, it looks at everything.
+ *
+ * <p>Thread-safe. No thread runs before {@link #follow} has seen a pool.
+ */
+public final class Leveller implements Pooling, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Leveller.class);
+
+    /** After a pass that has failed, it rests for so many times as long as that took, but no longer than {@link #MOST_REST}. */
+    private static final int RESTS = 4;
+
+    private static final Duration MOST_REST = Duration.ofMinutes(1);
+
+    /** So many questions in a row a member has not answered before people are told. */
+    private static final int SILENT_AFTER = 2;
+
+    private final String self;
+    private final CollectedStore store;
+    private final PoolRecord record;
+    private final Function<PoolMap.Member, MemberClient> dial;
+    private final Mender.Other far;
+    private final Sources near = new Sources(this::others);
+    private final IntSupplier writers;
+    private final InstantSource clock;
+    private final Context.CancellableContext calls = Context.ROOT.withCancellation();
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final List<Thread> threads = new ArrayList<>();
+
+    private final Map<String, Integer> silences = new ConcurrentHashMap<>();
+    private volatile Map<String, PoolStanding> heard = Map.of();
+    private volatile Result result = Result.NONE;
+    private volatile boolean healing;
+
+    /** Set by a mark that has brought nodes: chunks may have been hidden below them. */
+    private volatile boolean lookAgain;
+
+    // Of the thread that makes the passes.
+    private final Map<String, Cursor> cursors = new HashMap<>();
+    private final FrameSet seen = new FrameSet();
+    private long seenAt;
+    private long provenAt = System.nanoTime() - MOST_REST.toNanos();
+
+    private record Cursor(UUID store, LogPosition after) {}
+
+    /**
+     * What the last pass has found.
+     *
+     * @param pool its {@link PoolStanding#mark}
+     * @param through up to here this member has its share of the pieces in its log, but for {@code skipped}
+     * @param problem why it is not level; empty when it is
+     */
+    private record Result(
+            String pool,
+            LogPosition through,
+            Set<ChunkId> skipped,
+            boolean drained,
+            String problem) {
+        static final Result NONE = new Result("", LogPosition.START, Set.of(), false, "");
+
+        static Result failed(String of, String why) {
+            return new Result(of, LogPosition.START, Set.of(), false, why);
+        }
+    }
+
+    /** How far it is, and of which of its pieces it has its share. */
+    record Now(PoolStanding standing, Predicate<ChunkStore.Tailed> whole) {}
+
+    /**
+     * Not running.
+     *
+     * @param self the id in this storage's certificate
+     * @param far the other site's store or pool
+     * @param writers how many sessions may commit here
+     */
+    public Leveller(
+            String self,
+            CollectedStore store,
+            PoolRecord record,
+            Function<PoolMap.Member, MemberClient> dial,
+            Mender.Other far,
+            IntSupplier writers,
+            InstantSource clock) {
+        this.self = self;
+        this.store = store;
+        this.record = record;
+        this.dial = dial;
+        this.far = far;
+        this.writers = writers;
+        this.clock = clock;
+    }
+
+    /** The pool, unless this storage is all of it, or no member. */
+    private Optional<PoolResource> pool() {
+        return record.pool()
+                .filter(pool ->
+                        pool.member(self).isPresent()
+                                && (pool.members().size() > 1 || pool.next().isPresent()));
+    }
+
+    private List<PoolMap.Member> others(PoolResource pool) {
+        return pool.members().stream().filter(member -> !member.node().equals(self)).toList();
+    }
+
+    private Map<String, Mender.Other> others() {
+        Map<String, Mender.Other> stores = new LinkedHashMap<>();
+        for (PoolMap.Member member : pool().map(this::others).orElse(List.of())) {
+            stores.put(
+                    "storage " + member.node(),
+                    new OtherStore(dial.apply(member).storage(), ShipOptions.DEFAULT));
+        }
+        return stores;
+    }
+
+    /** Where a mender finds frames: at the other members, then at the other site. */
+    public Mender.Other sources() {
+        Sources all =
+                new Sources(() -> {
+                    Map<String, Mender.Other> stores = others();
+                    stores.put("the other site", far);
+                    return stores;
+                });
+        return new Mender.Other() {
+            @Override
+            public void read(List<ChunkId> ids, Mender.Sink sink) throws IOException {
+                (isPooled() ? all : far).read(ids, sink);
+            }
+
+            @Override
+            public List<ChunkStore.Tailed> tail(LogPosition from) throws IOException {
+                return far.tail(from);
+            }
+        };
+    }
+
+    @Override
+    public boolean isPooled() {
+        return pool().isPresent();
+    }
+
+    @Override
+    public Optional<byte[]> fromOthers(ChunkId id) throws IOException {
+        List<byte[]> found = new ArrayList<>();
+        near.read(List.of(id), found::add);
+        return found.stream().findFirst();
+    }
+
+    // ---------------------------------------------------------------- what it says
+
+    /** How far it is. */
+    public PoolStanding standing() {
+        return now().standing();
+    }
+
+    Now now() {
+        String mark = record.pool().map(PoolStanding::mark).orElse("");
+        Result last = result;
+        boolean looked = last.pool().equals(mark) && !mark.isEmpty();
+        boolean hurt =
+                healing
+                        || looked && !last.problem().isEmpty()
+                        || store.damagedFrames() > 0
+                        || store.failure().isPresent();
+        boolean level = looked && !hurt;
+        return new Now(
+                // The writers last: one that comes later finds the same pool, or a newer one.
+                new PoolStanding(mark, level, level && last.drained(), hurt, writers.getAsInt()),
+                piece ->
+                        level
+                                && piece.after().compareTo(last.through()) <= 0
+                                && !last.skipped().contains(piece.id()));
+    }
+
+    /** What is wrong with the pool as this member sees it, a sentence each. Of a silent one, only the first other one tells. */
+    public List<String> sentences() {
+        Optional<PoolResource> pool = pool();
+        if (pool.isEmpty()) {
+            return List.of();
+        }
+        List<String> sentences = new ArrayList<>();
+        List<String> nodes = pool.get().map().nodes();
+        List<String> silent =
+                nodes.stream()
+                        .filter(node -> silences.getOrDefault(node, 0) >= SILENT_AFTER)
+                        .toList();
+        if (pool.get().members().stream()
+                .map(PoolMap.Member::node)
+                .filter(node -> silences.getOrDefault(node, 0) < SILENT_AFTER)
+                .findFirst()
+                .equals(Optional.of(self))) {
+            silent.forEach(node ->
+                    sentences.add(
+                            "storage "
+                                    + node
+                                    + " of its pool does not answer. The others take new backups; its chunks are read from the other site. Start it, or take it out of the device's storages"));
+        }
+        if (!result.problem().isEmpty()) {
+            sentences.add("storage " + self + " of its pool " + result.problem());
+        } else if (healing) {
+            sentences.add(
+                    "storage "
+                            + self
+                            + " of its pool lacks chunks; they are put back from the other site");
+        }
+        return sentences;
+    }
+
+    /** Why nothing may be swept, as far as was heard last. */
+    public List<String> pins() {
+        return pool().map(pool -> PoolStanding.unsettled(pool, withOwn(heard))).orElse(List.of());
+    }
+
+    private Map<String, PoolStanding> withOwn(Map<String, PoolStanding> others) {
+        Map<String, PoolStanding> all = new HashMap<>(others);
+        all.put(self, standing());
+        return all;
+    }
+
+    @Override
+    public boolean isSound() {
+        return pins().isEmpty();
+    }
+
+    @Override
+    public boolean isElsewhere(ChunkId id) {
+        return pool().filter(pool -> !pool.map().isOwner(self, id.prefix())).isPresent();
+    }
+
+    // ---------------------------------------------------------------- marks
+
+    /** Asks all members anew, and takes from them the roots and nodes that this store lacks. */
+    @Override
+    public Marking beforeMark(Set<ChunkId> expired, EndedJobs ended) throws IOException {
+        Optional<PoolResource> known = pool();
+        if (known.isEmpty()) {
+            return record.pool().filter(pool -> pool.member(self).isEmpty()).isPresent()
+                    ? new Later(List.of("this storage has left its pool"))
+                    : new Alone();
+        }
+        PoolResource pool = known.get();
+        List<String> reasons = PoolStanding.unsettled(pool, withOwn(listen(pool)));
+        if (!reasons.isEmpty()) {
+            return new Later(reasons);
+        }
+        PoolRecord.Ended over = new PoolRecord.Ended(expired, ended);
+        Map<ChunkId, Integer> confirmed = new HashMap<>();
+        String mark = PoolStanding.mark(pool);
+        try (Fetching fetching =
+                new Fetching(store, new Paced(pool), piece -> over.wants(piece, clock.instant()))) {
+            for (PoolMap.Member member : others(pool)) {
+                MemberClient client = dial.apply(member);
+                Set<ChunkId> whole = new HashSet<>();
+                var _ =
+                        pages(
+                                client,
+                                null,
+                                page -> {
+                                    fetching.pull(client, page.pieces(), true);
+                                    if (page.standing().pool().equals(mark)) {
+                                        page.whole().get(0, page.pieces().size()).stream()
+                                                .forEach(i -> whole.add(page.pieces().get(i)));
+                                    }
+                                });
+                whole.forEach(piece -> confirmed.merge(piece, 1, Integer::sum));
+            }
+            if (fetching.fetched > 0 || fetching.lacking > 0) {
+                lookAgain = true;
+            }
+            if (fetching.lacking > 0) {
+                return new Later(List.of("nodes of manifests that no member gives"));
+            }
+        } catch (RemoteException e) {
+            return new Later(
+                    List.of(
+                            "a member of the pool, which has stopped answering: "
+                                    + e.getMessage()));
+        }
+        confirmed.values().removeIf(count -> count < others(pool).size());
+        return new Shared(id -> pool.map().isOwner(self, id.prefix()), confirmed.keySet());
+    }
+
+    private interface Pages {
+        void accept(MemberClient.Page page) throws IOException;
+    }
+
+    /** Lists a member's pieces, from the start where its store is another one than the cursor's. */
+    private static Cursor pages(MemberClient client, @Nullable Cursor from, Pages each)
+            throws IOException {
+        Cursor at = from;
+        while (true) {
+            MemberClient.Page page =
+                    client.page(
+                            at == null ? LogPosition.START : at.after(), MemberClient.MAX_PIECES);
+            if (at != null && !at.store().equals(page.store())) {
+                at = null;
+                continue;
+            }
+            each.accept(page);
+            at = new Cursor(page.store(), page.after());
+            if (page.pieces().size() < MemberClient.MAX_PIECES) {
+                return at;
+            }
+        }
+    }
+
+    // ---------------------------------------------------------------- rounds
+
+    /** Starts its threads, once this storage has company. @param pause between two rounds, at any time */
+    public synchronized void follow(Supplier<Duration> pause) {
+        if (threads.isEmpty() && closed.getCount() > 0 && isPooled()) {
+            repeat(
+                    "pool-listener",
+                    () -> {
+                        pool().ifPresent(this::listen);
+                        return pause.get();
+                    });
+            repeat(
+                    "pool-leveller",
+                    () -> {
+                        long began = System.nanoTime();
+                        return pass()
+                                ? pause.get()
+                                : pause.get()
+                                        .plusNanos(
+                                                Math.min(
+                                                        MOST_REST.toNanos(),
+                                                        RESTS * (System.nanoTime() - began)));
+                    });
+        }
+    }
+
+    /** The threads are never interrupted: files would close. */
+    private void repeat(String name, Supplier<Duration> round) {
+        threads.add(
+                Thread.ofPlatform()
+                        .daemon()
+                        .name(name)
+                        .start(
+                                calls.wrap(() -> {
+                                    boolean goesOn = true;
+                                    while (goesOn) {
+                                        Duration pause = MOST_REST;
+                                        try {
+                                            pause = round.get();
+                                        } catch (RuntimeException | OutOfMemoryError e) {
+                                            LOG.warn("{} goes on later", name, e);
+                                        }
+                                        goesOn = rest(pause.toNanos());
+                                    }
+                                })));
+    }
+
+    /** @return false once this is closed */
+    private boolean rest(long nanos) {
+        try {
+            return !closed.await(nanos, TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
+    /** Asks the other members how far they are. */
+    Map<String, PoolStanding> listen(PoolResource pool) {
+        List<String> nodes = others(pool).stream().map(PoolMap.Member::node).toList();
+        Map<String, PoolStanding> answers;
+        try {
+            answers =
+                    Answers.of(
+                                    nodes,
+                                    Answers.PROMPT,
+                                    node -> dial.apply(pool.member(node).orElseThrow()).standing())
+                            .given();
+        } catch (RemoteException e) {
+            answers = Map.of();
+        }
+        for (String node : nodes) {
+            silences.put(
+                    node,
+                    answers.containsKey(node)
+                            ? 0
+                            : Math.min(SILENT_AFTER, silences.getOrDefault(node, 0) + 1));
+        }
+        heard = answers;
+        return answers;
+    }
+
+    /** Fetches all that this member lacks. From one thread at a time. @return whether it has it now */
+    boolean pass() {
+        Optional<PoolResource> known = pool().filter(pool -> pool.goal().nodes().contains(self));
+        if (known.isEmpty()) {
+            result = Result.NONE;
+            healing = false;
+            return true;
+        }
+        PoolResource pool = known.get();
+        String mark = PoolStanding.mark(pool);
+        Result before = result;
+        if (!before.pool().equals(mark) || !before.problem().isEmpty() || lookAgain) {
+            lookAgain = false;
+            before = Result.NONE;
+            cursors.clear();
+            seen.clear();
+        }
+        Supplier<PoolRecord.Ended> ended = record::ended;
+        Result now;
+        try (Fetching fetching =
+                new Fetching(
+                        store,
+                        new Paced(pool),
+                        piece -> ended.get().wants(piece, clock.instant()))) {
+            now = pass(pool, before, fetching);
+            if (fetching.fetched > 0) {
+                LOG.info(
+                        "Storage {} has fetched {} frames of its share of {}",
+                        self,
+                        fetching.fetched,
+                        pool.goal());
+            }
+        } catch (InterruptedIOException e) {
+            result = Result.NONE;
+            return true;
+        } catch (IOException | RuntimeException e) {
+            now = Result.failed(mark, "cannot fetch its share: " + e.getMessage());
+        }
+        if (!now.problem().isEmpty()
+                && !now.problem().equals(result.problem())
+                && closed.getCount() > 0) {
+            LOG.warn("Storage {} {}", self, now.problem());
+        }
+        result = now;
+        healing = false;
+        return now.problem().isEmpty();
+    }
+
+    private Result pass(PoolResource pool, Result before, Fetching fetching) throws IOException {
+        String mark = PoolStanding.mark(pool);
+        boolean first = before.pool().isEmpty();
+        Set<ChunkId> proven = Set.of();
+        if (first || System.nanoTime() - provenAt > MOST_REST.toNanos()) {
+            provenAt = System.nanoTime();
+            proven = record.proven();
+        }
+        // In this order: who is quiet has part in no piece that is not listed afterwards.
+        Map<String, PoolStanding> leavers = pool.leaving().isEmpty() ? Map.of() : listen(pool);
+        boolean quiet = PoolStanding.areLeaversQuiet(pool, leavers);
+        boolean everybody = true;
+        boolean again = false;
+        Set<ChunkId> listed = new HashSet<>();
+        for (PoolMap.Member member : others(pool)) {
+            if (pool.isJoining(member.node())) {
+                continue;
+            }
+            boolean all = !cursors.containsKey(member.node());
+            long fetched = fetching.fetched;
+            boolean answered =
+                    pull(
+                            member,
+                            fetching,
+                            all,
+                            first && pool.isJoining(self) ? listed::addAll : _ -> {});
+            again |= all && fetching.fetched > fetched;
+            everybody &= answered;
+            quiet &=
+                    answered
+                            || !leavers.containsKey(member.node())
+                                    && pool.leaving().contains(member);
+        }
+        if (again) {
+            seen.clear();
+        }
+        Result walked =
+                walk(
+                        pool,
+                        again ? Result.NONE : before,
+                        fetching,
+                        first && everybody && pool.isJoining(self) ? listed::contains : _ -> true);
+        if (!walked.problem().isEmpty()) {
+            return walked;
+        }
+        long gone = 0;
+        for (ChunkId piece : everybody ? proven : Set.<ChunkId>of()) {
+            gone += store.holds(piece) ? 0 : 1;
+        }
+        return gone > 0
+                ? Result.failed(
+                        mark,
+                        "lacks "
+                                + gone
+                                + " of the pieces that the record proves to be there, as do the others. The other site sends them to a pool of new stores; else: holdfast verify --heal")
+                : new Result(mark, walked.through(), walked.skipped(), quiet, "");
+    }
+
+    /** @return whether the member has answered */
+    private boolean pull(
+            PoolMap.Member member, Fetching fetching, boolean all, Consumer<List<ChunkId>> listed)
+            throws IOException {
+        if (silences.getOrDefault(member.node(), 0) >= SILENT_AFTER) {
+            return false;
+        }
+        MemberClient client = dial.apply(member);
+        try {
+            cursors.put(
+                    member.node(),
+                    pages(
+                            client,
+                            cursors.get(member.node()),
+                            page -> {
+                                listed.accept(page.pieces());
+                                fetching.pull(client, page.pieces(), all);
+                            }));
+            return true;
+        } catch (RemoteException e) {
+            LOG.debug("Storage {} is asked again: {}", member.node(), e.getMessage());
+            cursors.remove(member.node());
+            return false;
+        }
+    }
+
+    /** Completes the pieces that have come since, and those that were not wanted then. */
+    private Result walk(
+            PoolResource pool, Result before, Fetching fetching, Predicate<ChunkId> isOfPool)
+            throws IOException {
+        String mark = PoolStanding.mark(pool);
+        long generation = store.frames(UUID.randomUUID()).generation();
+        if (generation != seenAt) {
+            seen.clear(); // what was found may be a fossil by now, or damaged
+            seenAt = generation;
+        }
+        List<ChunkStore.Tailed> fresh = store.pieces(before.through(), Integer.MAX_VALUE);
+        List<ChunkId> pieces = new ArrayList<>();
+        fresh.forEach(piece -> pieces.add(piece.id()));
+        if (!fresh.isEmpty()) {
+            pieces.addAll(before.skipped());
+        }
+        Set<ChunkId> skipped = new HashSet<>(fresh.isEmpty() ? before.skipped() : Set.of());
+        String hurt = "";
+        for (ChunkId id : pieces) {
+            Optional<PieceHeader> piece = fetching.wanted(id);
+            if (piece.isEmpty()) {
+                if (store.holds(id)) {
+                    skipped.add(id);
+                }
+                continue;
+            }
+            if (!isOfPool.test(id)) {
+                return Result.failed(
+                        mark,
+                        "has piece "
+                                + piece.get().record().piece()
+                                + ", which the pool has not. Who joins needs an empty store: holdfast server --help, --new-store");
+            }
+            long lacking = fetching.lacking;
+            fetching.complete(
+                    piece.get(), frame -> pool.goal().isOwner(self, frame.prefix()), seen);
+            if (hurt.isEmpty() && fetching.lacking > lacking) {
+                hurt = ", for example of piece " + piece.get().record().piece();
+            }
+        }
+        if (fetching.lacking > 0) {
+            return Result.failed(
+                    mark,
+                    "lacks "
+                            + fetching.lacking
+                            + " chunks that neither the others nor the other site give"
+                            + hurt
+                            + (fetching.why.isEmpty() ? "" : " (" + fetching.why + ")")
+                            + ". If they are lost for good, end such pieces: holdfast expire --help");
+        }
+        return new Result(
+                mark,
+                fresh.isEmpty() ? before.through() : fresh.getLast().after(),
+                skipped,
+                false,
+                "");
+    }
+
+    /** Where one pass gets its frames, and how fast. It ends when the pool is another one. */
+    private final class Paced implements Fetching.Supply {
+        private final PoolResource pool;
+        private final Pace pace = new Pace(System::nanoTime);
+
+        Paced(PoolResource pool) {
+            this.pool = pool;
+        }
+
+        @Override
+        public Mender.Other near() {
+            return near;
+        }
+
+        @Override
+        public Mender.Other far() {
+            return far;
+        }
+
+        @Override
+        public void lacks() {
+            healing = true;
+        }
+
+        @Override
+        public void pace(int bytes) throws InterruptedIOException {
+            long nanos = bytes == 0 ? 0 : pace.take(bytes, record.moveRate());
+            if (!rest(nanos) || !record.pool().equals(Optional.of(pool))) {
+                throw new InterruptedIOException("the storage stops, or its pool has changed");
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        closed.countDown();
+        calls.cancel(null);
+        List<Thread> running;
+        synchronized (this) {
+            running = List.copyOf(threads);
+        }
+        try {
+            for (Thread thread : running) {
+                thread.join(Duration.ofSeconds(10));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package io.holdfast.replication.pool;
+
+import io.grpc.Channel;
+import io.grpc.Context;
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.NodesReply;
+import io.holdfast.agent.proto.v1.NodesRequest;
+import io.holdfast.agent.proto.v1.PoolGrpc;
+import io.holdfast.agent.proto.v1.RequestContext;
+import io.holdfast.agent.proto.v1.StandingReply;
+import io.holdfast.agent.proto.v1.StandingRequest;
+import io.holdfast.agent.storage.Answers;
+import io.holdfast.agent.storage.StorageClient;
+import io.holdfast.agent.wire.Errors;
+import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.agent.wire.Wire;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.LogPosition;
+import io.holdfast.standard.FormatException;
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** A member of a pool, as another one or the leader asks it. Calls block. Thread-safe. */
+public final class MemberClient {
+    /** Pieces in one question or answer. */
+    static final int MAX_PIECES = 10_000;
+
+    /** Nodes in one answer. */
+    static final int MAX_NODES = 4096;
+
+    private final Channel channel;
+    private final Supplier<RequestContext> contexts;
+
+    /** Over a channel, which stays the caller's. */
+    public MemberClient(Channel channel, Supplier<RequestContext> contexts) {
+        this.channel = channel;
+        this.contexts = contexts;
+    }
+
+    /**
+     * What a member says of itself.
+     *
+     * @param pieces some of its PIECE frames, in the order of its log
+     * @param whole those of them of which it has its share
+     * @param after where to go on
+     */
+    record Page(
+            UUID store,
+            PoolStanding standing,
+            List<ChunkId> pieces,
+            BitSet whole,
+            LogPosition after) {}
+
+    /** Takes some ids. */
+    interface Ids {
+        void accept(List<ChunkId> ids) throws IOException;
+    }
+
+    StorageClient storage() {
+        return new StorageClient(channel, contexts, StorageClient.Options.DEFAULT);
+    }
+
+    /** How far it is. */
+    public PoolStanding standing() throws RemoteException {
+        return page(LogPosition.START, 0).standing();
+    }
+
+    Page page(LogPosition from, int pieces) throws RemoteException {
+        try {
+            StandingReply reply =
+                    PoolGrpc.newBlockingStub(channel)
+                            .withDeadlineAfter(Answers.PROMPT.toMillis(), TimeUnit.MILLISECONDS)
+                            .standing(
+                                    StandingRequest.newBuilder()
+                                            .setContext(contexts.get())
+                                            .setPieces(pieces)
+                                            .setFromPack(from.pack())
+                                            .setFromOffset(from.offset())
+                                            .build());
+            return new Page(
+                    Wire.uuid(reply.getStoreIncarnation(), "store incarnation"),
+                    new PoolStanding(
+                            reply.getPool(),
+                            reply.getLevel(),
+                            reply.getDrained(),
+                            reply.getHurt(),
+                            reply.getWriters()),
+                    Wire.chunkIds(reply.getPieces(), pieces),
+                    Wire.bits(reply.getWhole()),
+                    new LogPosition(reply.getAfterPack(), reply.getAfterOffset()));
+        } catch (StatusRuntimeException | FormatException e) {
+            throw Errors.of(e);
+        }
+    }
+
+    /** Hands on the ids of the nodes that it has below some pieces. */
+    void nodes(List<ChunkId> pieces, Ids sink) throws IOException {
+        Context.CancellableContext call = Context.current().withCancellation();
+        Context before = call.attach();
+        try {
+            Iterator<NodesReply> replies =
+                    PoolGrpc.newBlockingStub(channel)
+                            .nodes(
+                                    NodesRequest.newBuilder()
+                                            .setContext(contexts.get())
+                                            .setPieces(Wire.bytes(pieces))
+                                            .build());
+            while (replies.hasNext()) {
+                sink.accept(Wire.chunkIds(replies.next().getIds(), MAX_NODES));
+            }
+        } catch (StatusRuntimeException | FormatException e) {
+            throw Errors.of(e);
+        } finally {
+            call.detachAndCancel(before, null);
+        }
+    }
+}

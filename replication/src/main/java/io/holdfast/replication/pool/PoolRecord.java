@@ -1,0 +1,56 @@
+package io.holdfast.replication.pool;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.gc.EndedJobs;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.PoolResource;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+import java.util.Set;
+
+/** What the record says to one storage, as its node has it at any time. Thread-safe. */
+public interface PoolRecord {
+    /** The pool that it is a member of, or that has its address as a name. */
+    Optional<PoolResource> pool();
+
+    /** Bytes that it may fetch within a second. */
+    long moveRate();
+
+    /** The pieces that nobody at its site needs any more. */
+    Ended ended();
+
+    /** The PIECE frames that its site was seen to have. */
+    Set<ChunkId> proven();
+
+    /**
+     * Pieces that are no roots.
+     *
+     * @param expired their PIECE frames
+     * @param jobs whose other pieces are nobody's
+     */
+    record Ended(Set<ChunkId> expired, EndedJobs jobs) {
+        /** Whether a member is to have a piece. A part is of use only where it was made; a lock outlasts any expiry. */
+        boolean wants(PieceHeader piece, Instant now) {
+            return !piece.part()
+                    && (isLocked(piece, now)
+                            || !expired.contains(piece.id())
+                                    && !jobs.disown(piece.job(), piece.id()));
+        }
+
+        private static boolean isLocked(PieceHeader piece, Instant now) {
+            Duration lock;
+            try {
+                lock = PolicyResource.lock(piece.record().optional());
+            } catch (FormatException e) {
+                lock = PolicyResource.MAX_LOCK;
+            }
+            return !lock.isZero()
+                    && piece.record().backupTimeMicros()
+                            > ChronoUnit.MICROS.between(Instant.EPOCH, now.minus(lock));
+        }
+    }
+}

@@ -1,0 +1,160 @@
+package io.holdfast.replication.pool;
+
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.proto.v1.NodesReply;
+import io.holdfast.agent.proto.v1.NodesRequest;
+import io.holdfast.agent.proto.v1.PoolGrpc;
+import io.holdfast.agent.proto.v1.StandingReply;
+import io.holdfast.agent.proto.v1.StandingRequest;
+import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.agent.wire.ContextCheck;
+import io.holdfast.agent.wire.Errors;
+import io.holdfast.agent.wire.Wire;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.gc.FrameSet;
+import io.holdfast.chunk.gc.Reach;
+import io.holdfast.chunk.ClientView;
+import io.holdfast.standard.PoolMap;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/** The gRPC service Pool: what a member tells the others, and the leader. Changes nothing, and pins nothing. Thread-safe. */
+public final class PoolService extends PoolGrpc.PoolImplBase {
+    /** The roles to serve this to. */
+    public static final Set<String> ROLES = Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE);
+
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private final ChunkStore store;
+    private final Leveller leveller;
+    private final ContextCheck check;
+
+    /** One for each other member's rounds, and one for its mark. */
+    private final Semaphore walks = new Semaphore(2 * PoolMap.MAX_MEMBERS);
+
+    /** Serves what stays the caller's. */
+    public PoolService(ChunkStore store, Leveller leveller, ContextCheck check) {
+        this.store = store;
+        this.leveller = leveller;
+        this.check = check;
+    }
+
+    @Override
+    public void standing(StandingRequest request, StreamObserver<StandingReply> replies) {
+        try {
+            var _ = check.acceptStale(request.getContext());
+            if (request.getFromPack() < 0 || request.getFromOffset() < 0) {
+                throw Errors.refused("Pieces are listed from a position from 0:0 on", "");
+            }
+            replies.onNext(
+                    standing(
+                            new LogPosition(request.getFromPack(), request.getFromOffset()),
+                            Math.clamp(request.getPieces(), 0, MemberClient.MAX_PIECES)));
+            replies.onCompleted();
+        } catch (IOException | RuntimeException e) {
+            replies.onError(Errors.fromHandler(e));
+        }
+    }
+
+    private StandingReply standing(LogPosition from, int most) throws IOException {
+        Leveller.Now now = leveller.now();
+        PoolStanding standing = now.standing();
+        List<ChunkStore.Tailed> pieces = most == 0 ? List.of() : store.pieces(from, most);
+        BitSet whole = new BitSet();
+        for (int i = 0; i < pieces.size(); i++) {
+            whole.set(i, now.whole().test(pieces.get(i)));
+        }
+        LogPosition after = pieces.isEmpty() ? from : pieces.getLast().after();
+        return StandingReply.newBuilder()
+                .setStoreIncarnation(Wire.bytes(store.incarnation()))
+                .setPool(standing.pool())
+                .setLevel(standing.level())
+                .setDrained(standing.drained())
+                .setHurt(standing.hurt())
+                .setWriters(standing.writers())
+                .setPieces(Wire.bytes(pieces.stream().map(ChunkStore.Tailed::id).toList()))
+                .setWhole(Wire.bytes(whole, pieces.size()))
+                .setAfterPack(after.pack())
+                .setAfterOffset(after.offset())
+                .build();
+    }
+
+    @Override
+    public void nodes(NodesRequest request, StreamObserver<NodesReply> replies) {
+        if (!walks.tryAcquire()) {
+            replies.onError(
+                    Errors.status(
+                            ErrorDetail.Code.UNAVAILABLE,
+                            "This storage walks its manifests for many others",
+                            "Ask again later",
+                            null));
+            return;
+        }
+        try {
+            var _ = check.acceptStale(request.getContext());
+            walk(
+                    Wire.chunkIds(request.getPieces(), MemberClient.MAX_PIECES),
+                    (ServerCallStreamObserver<NodesReply>) replies);
+            replies.onCompleted();
+        } catch (IOException | RuntimeException e) {
+            replies.onError(Errors.fromHandler(e));
+        } finally {
+            walks.release();
+        }
+    }
+
+    /** A node that is damaged here is named all the same: who asks then knows that it is one. */
+    private void walk(List<ChunkId> pieces, ServerCallStreamObserver<NodesReply> replies)
+            throws IOException {
+        ClientView.Frames frames = store.frames(UUID.randomUUID());
+        List<ChunkId> found = new ArrayList<>();
+        int[] roots = pieces.stream().mapToInt(frames::find).filter(n -> n >= 0).toArray();
+        Reach.from(
+                roots,
+                number -> {
+                    ChunkId id = frames.id(number);
+                    if (frames.kind(number) == FrameKind.NODE) {
+                        found.add(id);
+                    }
+                    if (found.size() == MemberClient.MAX_NODES) {
+                        send(found, replies);
+                    }
+                    try {
+                        return frames.children(id).stream()
+                                .mapToInt(frames::place)
+                                .filter(n -> n >= 0 && frames.kind(n) == FrameKind.NODE)
+                                .toArray();
+                    } catch (StoreException.Corrupt | StoreException.Missing e) {
+                        return new int[0];
+                    }
+                },
+                new FrameSet());
+        send(found, replies);
+    }
+
+    private static void send(List<ChunkId> ids, ServerCallStreamObserver<NodesReply> replies) {
+        while (!Context.current().isCancelled() && !replies.isReady()) {
+            LockSupport.parkNanos(PAUSE_NANOS);
+        }
+        if (Context.current().isCancelled()) {
+            throw Status.CANCELLED.asRuntimeException();
+        }
+        replies.onNext(NodesReply.newBuilder().setIds(Wire.bytes(ids)).build());
+        ids.clear();
+    }
+}

@@ -1,0 +1,102 @@
+package io.holdfast.replication.ship;
+
+import io.grpc.Context;
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.storage.StorageClient;
+import io.holdfast.agent.storage.StorageSession;
+import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.Mender;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Another storage, as a store that is mended reads from it: in the caller's thread. Thread-safe. */
+public final class OtherStore implements Mender.Other {
+    private static final Logger log = LoggerFactory.getLogger(OtherStore.class);
+    private static final int PAGE_BATCHES = 32;
+
+    private final StorageClient client;
+    private final int pageFrames;
+
+    /** Over a client, whose channel stays the caller's. */
+    public OtherStore(StorageClient client, ShipOptions options) {
+        this.client = client;
+        this.pageFrames = PAGE_BATCHES * options.batchFrames();
+    }
+
+    @Override
+    public void read(List<ChunkId> ids, Mender.Sink sink) throws IOException {
+        StorageSession session = client.replicate(UUID.randomUUID());
+        try {
+            BitSet missing = client.missing(session, ids);
+            List<ChunkId> there = new ArrayList<>();
+            for (int i = missing.nextClearBit(0); i < ids.size(); i = missing.nextClearBit(i + 1)) {
+                there.add(ids.get(i));
+            }
+            while (!there.isEmpty()) {
+                there = fetch(session, there, sink);
+            }
+        } finally {
+            try {
+                client.closeSession(session);
+            } catch (IOException e) {
+                log.debug("Session {} stays open: {}", session, e.getMessage());
+            }
+        }
+    }
+
+    @Override
+    public List<ChunkStore.Tailed> tail(LogPosition from) throws IOException {
+        List<ChunkStore.Tailed> page = new ArrayList<>();
+
+        Context.CancellableContext call = Context.current().withCancellation();
+        Context before = call.attach();
+        try {
+            client.inventory(
+                    from,
+                    frame -> {
+                        page.add(frame);
+                        if (page.size() == pageFrames) {
+                            call.cancel(null);
+                        }
+                    });
+        } catch (RemoteException e) {
+            if (page.size() < pageFrames) {
+                throw e;
+            }
+        } finally {
+            call.detachAndCancel(before, null);
+        }
+        return page;
+    }
+
+    /** Until one is damaged there, too. @return those behind it */
+    private List<ChunkId> fetch(StorageSession session, List<ChunkId> ids, Mender.Sink sink)
+            throws IOException {
+        int[] read = {0};
+        try {
+            client.read(
+                    session,
+                    ids,
+                    (_, frame) -> {
+                        read[0]++;
+                        sink.accept(frame);
+                    });
+            return List.of();
+        } catch (RemoteException.Refused e) {
+            boolean notWhole =
+                    e.code() == ErrorDetail.Code.CORRUPT || e.code() == ErrorDetail.Code.NOT_FOUND;
+            if (!notWhole || read[0] == ids.size()) {
+                throw e;
+            }
+            return ids.subList(read[0] + 1, ids.size());
+        }
+    }
+}

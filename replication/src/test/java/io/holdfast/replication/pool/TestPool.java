@@ -1,0 +1,439 @@
+package io.holdfast.replication.pool;
+
+import io.holdfast.replication.ship.TestFrames;
+import io.grpc.Channel;
+import io.holdfast.agent.Alarms;
+import io.holdfast.agent.epoch.EpochGuard;
+import io.holdfast.agent.pki.CertificateAuthority;
+import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
+import io.holdfast.agent.proto.v1.PieceFields;
+import io.holdfast.agent.proto.v1.RequestContext;
+import io.holdfast.agent.proto.v1.Ticket;
+import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.agent.storage.PoolClient;
+import io.holdfast.agent.storage.PoolSeat;
+import io.holdfast.agent.storage.StorageClient;
+import io.holdfast.agent.storage.StorageLimits;
+import io.holdfast.agent.storage.StorageService;
+import io.holdfast.agent.storage.StorageSession;
+import io.holdfast.agent.tls.ChannelCache;
+import io.holdfast.agent.tls.GrpcServerHost;
+import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.agent.wire.ContextCheck;
+import io.holdfast.agent.wire.Tickets;
+import io.holdfast.agent.wire.Wire;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.chunk.gc.EndedJobs;
+import io.holdfast.chunk.gc.GcEffect;
+import io.holdfast.chunk.gc.GcEvent;
+import io.holdfast.chunk.gc.GcState;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolResource;
+import io.holdfast.standard.Site;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** Real stores, services and levellers of one site on loopback, with a record and another site that a test plays. No round runs by itself. */
+final class TestPool implements AutoCloseable {
+    static final Epoch ONE = new Epoch(1, Site.LOCAL);
+
+    private static final UUID CLUSTER = UUID.randomUUID();
+    private static final CertificateAuthority AUTHORITY =
+            CertificateAuthority.createRoot(
+                            CLUSTER, Duration.ofDays(9), InstantSource.system(), new SecureRandom())
+                    .createIssuing("local", Duration.ofDays(9));
+    private static final Map<String, TlsMaterial> IDENTITIES = new ConcurrentHashMap<>();
+    private static final Alarms NOBODY = (_, _, _) -> {};
+    private static final Supplier<RequestContext> CONTEXTS = Wire.contexts(CLUSTER, () -> ONE);
+
+    private final Path folder;
+    private final Map<String, Member> members = new TreeMap<>();
+    private final Map<String, ChannelCache> channels = new ConcurrentHashMap<>();
+
+    /** The frames that the other site has. */
+    final Map<ChunkId, byte[]> otherSite = new ConcurrentHashMap<>();
+
+    final Set<ChunkId> expired = ConcurrentHashMap.newKeySet();
+
+    /** As the leader has it. */
+    volatile PoolResource record;
+
+    /** A pool of the first of these nodes; the others run, and wait to be named. */
+    TestPool(Path folder, String... nodes) throws IOException {
+        this.folder = folder;
+        for (String node : nodes) {
+            Member member = new Member(node);
+            members.put(node, member);
+            member.start();
+        }
+        record = PoolResource.of(at(nodes[0]).address());
+    }
+
+    final class Member implements PoolSeat, PoolRecord {
+        final String node;
+        FolderChunkStore store;
+        Leveller leveller;
+        StorageService service;
+        GrpcServerHost host;
+        boolean up;
+        int disk;
+
+        /** What its node's record says while that is behind. */
+        volatile PoolResource stale;
+
+        private int port;
+
+        Member(String node) {
+            this.node = node;
+        }
+
+        PoolMap.Member address() {
+            return new PoolMap.Member(node, Endpoint.of("127.0.0.1", port));
+        }
+
+        void start() throws IOException {
+            TlsMaterial tls = identity(PeerIdentity.STORAGE, node);
+            Path promise = folder.resolve(node + ".epoch");
+            EpochGuard guard =
+                    Files.exists(promise)
+                            ? EpochGuard.open(promise)
+                            : EpochGuard.create(promise, ONE);
+            store =
+                    FolderChunkStore.open(
+                            folder.resolve(node + "-" + disk),
+                            new FolderChunkStore.Options(
+                                    1 << 20,
+                                    new GcState.Config(Duration.ZERO, Duration.ofMinutes(5))));
+            service = new StorageService(store, guard, tls, Set::of, StorageLimits.DEFAULT, NOBODY);
+            service.joins(this);
+            leveller =
+                    new Leveller(
+                            node,
+                            store,
+                            this,
+                            other ->
+                                    new MemberClient(
+                                            channel(PeerIdentity.STORAGE, node, other), CONTEXTS),
+                            TestPool.this::fromOtherSite,
+                            service::writers,
+                            InstantSource.system());
+            store.poolWith(leveller);
+            store.mendWith(new Mender(store, leveller.sources()));
+            host =
+                    GrpcServerHost.builder(tls)
+                            .listen(new InetSocketAddress("127.0.0.1", port))
+                            .service(service, StorageService.ROLES)
+                            .service(
+                                    new PoolService(
+                                            store,
+                                            leveller,
+                                            new ContextCheck(CLUSTER, guard, NOBODY)),
+                                    PoolService.ROLES)
+                            .start();
+            port = host.port();
+            up = true;
+            channels.values().forEach(cache -> cache.forget(address().endpoint()));
+        }
+
+        void kill() throws IOException {
+            up = false;
+            host.abort();
+            leveller.close();
+            service.close();
+            store.close();
+        }
+
+        @Override
+        public Optional<PoolResource> pool() {
+            return Optional.ofNullable(stale == null ? record : stale)
+                    .filter(pool ->
+                            pool.member(node).isPresent()
+                                    || pool.storage().equals(address().endpoint()));
+        }
+
+        @Override
+        public StorageClient dial(PoolMap.Member other) {
+            return client(PeerIdentity.STORAGE, node, other);
+        }
+
+        @Override
+        public long moveRate() {
+            return Long.MAX_VALUE;
+        }
+
+        @Override
+        public Ended ended() {
+            return new Ended(Set.copyOf(expired), EndedJobs.NONE);
+        }
+
+        @Override
+        public Set<ChunkId> proven() {
+            return Set.of();
+        }
+
+        /** A mark and a sweep, with no grace, and whatever its node would pin. @return what the mark has said */
+        GcEffect collect() throws IOException {
+            long now = System.currentTimeMillis() * 1_000;
+            GcEffect marked =
+                    store.mark(
+                                    new GcEvent.Order(ONE, now, now, 0),
+                                    Set.copyOf(expired),
+                                    EndedJobs.NONE)
+                            .getLast();
+            var _ =
+                    store.sweep(
+                            new GcEvent.Order(ONE, now + 1_000_000, now + 1_000_000, 0),
+                            GcEvent.Standing.calm("ACTIVE"));
+            return marked;
+        }
+
+        long chunks() throws IOException {
+            return store.inventory().stream()
+                    .filter(frame -> frame.kind() == FrameKind.DATA)
+                    .count();
+        }
+    }
+
+    private void fromOtherSite(List<ChunkId> ids, Mender.Sink sink) throws IOException {
+        for (ChunkId id : ids) {
+            if (otherSite.containsKey(id)) {
+                sink.accept(otherSite.get(id));
+            }
+        }
+    }
+
+    private static TlsMaterial identity(String role, String id) {
+        return IDENTITIES.computeIfAbsent(
+                role + id,
+                _ -> {
+                    try {
+                        return TlsMaterial.of(
+                                AUTHORITY.enrol(role, id, Duration.ofDays(1), List.of()),
+                                InstantSource.system());
+                    } catch (Exception e) {
+                        throw new IllegalStateException(e);
+                    }
+                });
+    }
+
+    private Channel channel(String role, String id, PoolMap.Member to) {
+        return channels.computeIfAbsent(role + id, _ -> new ChannelCache(identity(role, id)))
+                .channel(to.endpoint(), PeerIdentity.STORAGE, to.node());
+    }
+
+    StorageClient client(String role, String id, PoolMap.Member to) {
+        return new StorageClient(channel(role, id, to), CONTEXTS, StorageClient.Options.DEFAULT);
+    }
+
+    /** The pool as somebody sees it who has this map. */
+    PoolClient client(String role, String id, PoolMap map) {
+        return new PoolClient(map, member -> client(role, id, member));
+    }
+
+    Member at(String node) {
+        return members.get(node);
+    }
+
+    List<Member> running() {
+        return members.values().stream().filter(member -> member.up).toList();
+    }
+
+    void wish(String... nodes) {
+        record =
+                record.wish(
+                        Stream.of(nodes).map(node -> at(node).address()).toList(),
+                        PoolMap.RENDEZVOUS);
+    }
+
+    /** One member's round. */
+    void pass(Member member) {
+        member.pool().ifPresent(member.leveller::listen);
+        var _ = member.leveller.pass();
+    }
+
+    /** The leader's round. */
+    void step() {
+        record =
+                PoolStanding.next(
+                        record,
+                        running().stream()
+                                .collect(
+                                        Collectors.toMap(
+                                                member -> member.node,
+                                                member -> member.leveller.standing())));
+    }
+
+    /** Rounds enough for any change that can be completed. */
+    void settle() {
+        for (int round = 0; round < 4; round++) {
+            running().forEach(this::pass);
+            step();
+        }
+    }
+
+    /** Rounds enough for all garbage to go. */
+    void collect() throws IOException {
+        for (int round = 0; round < 3; round++) {
+            for (Member member : running()) {
+                pass(member);
+                var _ = member.collect();
+            }
+        }
+    }
+
+    /** An agent's session, with its storage. */
+    record Job(PoolClient pool, StorageSession session) implements AutoCloseable {
+        /** Sends those that are missing. */
+        void send(List<byte[]> frames) throws IOException {
+            BitSet missing = pool.missing(session, frames.stream().map(Frame::id).toList());
+            try (StorageClient.PutStream put = pool.put(session)) {
+                for (int i = missing.nextSetBit(0); i >= 0; i = missing.nextSetBit(i + 1)) {
+                    put.put(frames.get(i));
+                }
+                put.finish();
+            }
+        }
+
+        List<ChunkId> commit(TestFrames.Piece piece) throws IOException {
+            return pool.commitPiece(session, piece.header()).missing();
+        }
+
+        @Override
+        public void close() throws IOException {
+            pool.closeSession(session);
+        }
+    }
+
+    /** Opens a session of the piece's client, by a ticket with the present map. @param before its earlier pieces */
+    Job begin(TestFrames.Piece piece, List<ChunkId> before) throws IOException {
+        CatalogRecord row = PieceHeader.parse(piece.header()).record();
+        return open(
+                piece,
+                Purpose.BACKUP,
+                TicketBody.newBuilder()
+                        .setPieces(Wire.bytes(before))
+                        .setMaxBytes(1L << 40)
+                        .setPiece(Wire.bytes(row.piece()))
+                        .setFields(
+                                PieceFields.newBuilder()
+                                        .setClient(Wire.bytes(row.client()))
+                                        .setClientName(row.clientName())
+                                        .setDataPiece(row.dataPiece())
+                                        .setType(row.type())
+                                        .setOwner(row.owner())
+                                        .setLocation(row.location())
+                                        .setBackupTimeMicros(row.backupTimeMicros())
+                                        .setExpiryMicros(row.expiryMicros())
+                                        .setOriginCatalog(row.originCatalog())));
+    }
+
+    /** Opens a session that may read this piece. */
+    Job reading(TestFrames.Piece piece) throws IOException {
+        return open(
+                piece,
+                Purpose.RESTORE,
+                TicketBody.newBuilder().setPieces(Wire.bytes(Frame.id(piece.header()))));
+    }
+
+    private Job open(TestFrames.Piece piece, Purpose purpose, TicketBody.Builder body)
+            throws IOException {
+        PieceHeader header = PieceHeader.parse(piece.header());
+        UUID client = header.record().client();
+        UUID job = purpose == Purpose.BACKUP ? header.job() : UUID.randomUUID();
+        PoolMap map = record.map();
+        Ticket ticket =
+                Tickets.sign(
+                        body.setCluster(Wire.bytes(CLUSTER))
+                                .setEpoch(ONE.encoded())
+                                .setJob(Wire.bytes(job))
+                                .setClient(Wire.bytes(client))
+                                .setAgent(client.toString())
+                                .setStorage("named")
+                                .setPurpose(purpose)
+                                .setDomain(Wire.bytes(header.domain()))
+                                .setEndMicros(Tickets.endMicros(InstantSource.system()))
+                                .setPool(map.print())
+                                .build(),
+                        identity(PeerIdentity.NODE, "l1"));
+        PoolClient pool = client(PeerIdentity.AGENT, client.toString(), map);
+        return new Job(
+                pool,
+                pool.openSession(
+                        job,
+                        record.storage()
+                                + (purpose == Purpose.BACKUP ? "?WRITE" : "?READ")
+                                + ":IP:127.0.0.9?/x",
+                        purpose,
+                        ticket));
+    }
+
+    /** A whole backup. */
+    ChunkId backUp(TestFrames.Piece piece, ChunkId... before) throws IOException {
+        try (Job job = begin(piece, List.of(before))) {
+            job.send(piece.below());
+            assertThat(job.commit(piece)).isEmpty();
+        }
+        return Frame.id(piece.header());
+    }
+
+    /** Lets the other site have a piece. */
+    void ship(TestFrames.Piece piece) {
+        piece.below().forEach(frame -> otherSite.put(Frame.id(frame), frame));
+    }
+
+    /** Reads a piece as a restore does, and compares it. */
+    void restores(TestFrames.Piece piece) throws IOException {
+        List<byte[]> wanted = new ArrayList<>(List.of(piece.header(), piece.node()));
+        wanted.addAll(piece.chunks());
+        List<byte[]> read = new ArrayList<>();
+        try (Job job = reading(piece)) {
+            job.pool()
+                    .read(
+                            job.session(),
+                            wanted.stream().map(Frame::id).toList(),
+                            (_, frame) -> read.add(frame));
+        }
+        assertThat(read).containsExactlyElementsOf(wanted);
+    }
+
+    /** What the leader is told when it asks. */
+    boolean holds(TestFrames.Piece piece) throws IOException {
+        return client(PeerIdentity.NODE, "l1", record.map())
+                .holds(UUID.randomUUID(), Frame.id(piece.header()));
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (Member member : running()) {
+            member.kill();
+        }
+        channels.values().forEach(ChannelCache::close);
+    }
+}
