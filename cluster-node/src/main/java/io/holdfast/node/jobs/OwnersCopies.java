@@ -1,6 +1,6 @@
 package io.holdfast.node.jobs;
 
-import com.google.common.collect.MapMaker;
+import io.holdfast.agent.Memo;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.wire.Permits;
 import io.holdfast.node.api.OwnerApi;
@@ -23,8 +23,7 @@ public final class OwnersCopies {
     private static final String COPY = "copy";
     private static final String PROGRAM = "program";
     private static final String TEST = "test";
-    private static final Map<Resource, Map<UUID, List<ByteString>>> PERMITTED =
-            new MapMaker().weakKeys().makeMap();
+    private static final Memo<Resource, Map<UUID, List<ByteString>>> PERMITTED = new Memo<>();
 
     private OwnersCopies() {}
 
@@ -92,8 +91,7 @@ public final class OwnersCopies {
     public static boolean lends(ClusterState state, Resource client) {
         return Owners.resourceOf(state, client)
                 .map(owner ->
-                        PERMITTED
-                                .computeIfAbsent(owner, _ -> Permits.clients(Permits.of(owner)))
+                        PERMITTED.of(owner, _ -> Permits.clients(Permits.of(owner)))
                                 .get(client.id()))
                 .filter(keys -> keys.containsAll(Permits.encoded(RecordedKey.all(client))))
                 .isPresent();

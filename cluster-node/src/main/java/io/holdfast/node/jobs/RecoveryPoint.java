@@ -1,6 +1,6 @@
 package io.holdfast.node.jobs;
 
-import com.google.common.collect.MapMaker;
+import io.holdfast.agent.Memo;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.record.RecordView;
@@ -85,19 +85,13 @@ public record RecoveryPoint(
         private record Question(String source, boolean atBothSites) {}
 
         /** For as long as a record has this very list of a client's jobs: the scheduler asks each second. */
-        private static final Map<List<JobRecord>, History> READ =
-                new MapMaker().weakKeys().makeMap();
+        private static final Memo<List<JobRecord>, History> READ = new Memo<>();
 
         static History of(List<JobRecord> jobs, Question question, long nowMicros) {
             if (jobs.isEmpty() || Moment.isToCome(jobs.getFirst().openedMicros(), nowMicros)) {
                 return new History(jobs, question, nowMicros);
             }
-            History known = READ.get(jobs);
-            if (known == null || !known.question.equals(question)) {
-                known = new History(jobs, question, nowMicros);
-                READ.put(jobs, known);
-            }
-            return known;
+            return READ.of(jobs, known -> known.question.equals(question), _ -> new History(jobs, question, nowMicros));
         }
 
         private History(List<JobRecord> jobs, Question question, long nowMicros) {

@@ -1,6 +1,6 @@
 package io.holdfast.node.jobs;
 
-import com.google.common.collect.MapMaker;
+import io.holdfast.agent.Memo;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
@@ -27,8 +27,7 @@ public record RecoveryTime(Duration target, Optional<Measured> measured) {
     private static final int LEAST_PART = 10;
 
     /** What the jobs of a record tell, for as long as a record has this very list of them. */
-    private static final Map<List<JobRecord>, Map<UUID, Measured>> TOLD =
-            new MapMaker().weakKeys().makeMap();
+    private static final Memo<List<JobRecord>, Map<UUID, Measured>> TOLD = new Memo<>();
 
     /**
      * What a restore tells.
@@ -58,7 +57,7 @@ public record RecoveryTime(Duration target, Optional<Measured> measured) {
 
     /** Of each client that has such a restore among the jobs of the record, whatever its policy. */
     public static Map<UUID, Measured> measurements(RecordView lookup) {
-        return TOLD.computeIfAbsent(lookup.state().jobs(), _ -> measure(lookup.state()));
+        return TOLD.of(lookup.state().jobs(), _ -> measure(lookup.state()));
     }
 
     private static Map<UUID, Measured> measure(ClusterState state) {

@@ -1,6 +1,6 @@
 package io.holdfast.node.methods;
 
-import com.google.common.collect.MapMaker;
+import io.holdfast.agent.Memo;
 import io.holdfast.agent.push.Attested;
 import io.holdfast.agent.push.Rollout;
 import io.holdfast.replication.state.ClusterState;
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * @param digest as an agent has it that knows just these
  */
 record Statements(List<Attested> all, Map<String, Rollout> rollouts, String digest) {
-    private static final Map<Resource, Attested> READ = new MapMaker().weakKeys().makeMap();
+    private static final Memo<Resource, Attested> READ = new Memo<>();
 
     static Statements in(ClusterState state) {
         List<Attested> all =
@@ -38,7 +38,7 @@ record Statements(List<Attested> all, Map<String, Rollout> rollouts, String dige
     /** One that a later release has written must not stop the jobs. */
     private static Optional<Attested> read(Resource resource) {
         try {
-            return Optional.of(READ.computeIfAbsent(resource, Attested::of));
+            return Optional.of(READ.of(resource, Attested::of));
         } catch (FormatException e) {
             return Optional.empty();
         }

@@ -1,6 +1,6 @@
 package io.holdfast.node.record;
 
-import com.google.common.collect.MapMaker;
+import io.holdfast.agent.Memo;
 import com.google.common.hash.Hashing;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.init.Account;
@@ -22,19 +22,17 @@ import java.util.stream.Collectors;
 /** Whose a client is, as the record says, and which jobs its owners have asked for. Pure. */
 public final class Owners {
     /** Each is worked out once, for as long as a record has that very resource, or list of them. */
-    private static final Map<Resource, OwnerResource> READ = new MapMaker().weakKeys().makeMap();
+    private static final Memo<Resource, OwnerResource> READ = new Memo<>();
 
-    private static final Map<Resource, Boolean> ABLE = new MapMaker().weakKeys().makeMap();
-    private static final Map<List<VersionedResource>, Map<String, List<String>>> BY_PERSON =
-            new MapMaker().weakKeys().makeMap();
-    private static final Map<List<VersionedResource>, Map<String, List<UUID>>> BY_OWNER =
-            new MapMaker().weakKeys().makeMap();
+    private static final Memo<Resource, Boolean> ABLE = new Memo<>();
+    private static final Memo<List<VersionedResource>, Map<String, List<String>>> BY_PERSON = new Memo<>();
+    private static final Memo<List<VersionedResource>, Map<String, List<UUID>>> BY_OWNER = new Memo<>();
 
     private Owners() {}
 
     /** The typed view of an owner's resource. */
     public static OwnerResource read(Resource owner) {
-        return READ.computeIfAbsent(owner, OwnerResource::of);
+        return READ.of(owner, OwnerResource::of);
     }
 
     /** The resource of the owner that a client names. */
@@ -45,7 +43,7 @@ public final class Owners {
 
     /** The names of the owners that each person acts for. */
     public static Map<String, List<String>> byPerson(ClusterState state) {
-        return BY_PERSON.computeIfAbsent(
+        return BY_PERSON.of(
                 state.resources(Resource.Type.OWNER),
                 owners -> {
                     Map<String, List<String>> all = new HashMap<>();
@@ -62,7 +60,7 @@ public final class Owners {
 
     /** The clients that name an owner. */
     public static List<UUID> clientsOfOwner(ClusterState state, String owner) {
-        return BY_OWNER.computeIfAbsent(
+        return BY_OWNER.of(
                         state.resources(Resource.Type.CLIENT),
                         clients ->
                                 clients.stream()
@@ -99,7 +97,7 @@ public final class Owners {
         return state.resource(Resource.Type.ACCOUNT, person)
                 .map(VersionedResource::resource)
                 .filter(account ->
-                        ABLE.computeIfAbsent(account, _ -> Account.of(account).isOwner()));
+                        ABLE.of(account, _ -> Account.of(account).isOwner()));
     }
 
     /** Those of an owner's people who are users of the portal. */

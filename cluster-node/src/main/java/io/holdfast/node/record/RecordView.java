@@ -1,6 +1,6 @@
 package io.holdfast.node.record;
 
-import com.google.common.collect.MapMaker;
+import io.holdfast.agent.Memo;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.modeswitch.Placement;
 import io.holdfast.modeswitch.Resolution;
@@ -46,12 +46,8 @@ public final class RecordView {
     private static final Pattern SUBJECT =
             Pattern.compile("holdfast://[0-9a-f-]{36}/[a-z]+/[^\\s:,]+|agent ([0-9a-f-]{36})");
 
-    /** Each version of a client is read once, for as long as a record has it: its addresses and rules take long to check. */
-    private static final Map<Resource, Client> READ = new MapMaker().weakKeys().makeMap();
-
-    /** The same for each list of them all. */
-    private static final Map<List<VersionedResource>, List<Client>> LISTED =
-            new MapMaker().weakKeys().makeMap();
+    /** For as long as a record has this very list of them. */
+    private static final Memo<List<VersionedResource>, List<Client>> LISTED = new Memo<>();
 
     private final ClusterState state;
     private final Placement placement;
@@ -145,9 +141,7 @@ public final class RecordView {
     /** The client of a name or an id. */
     public Client client(String nameOrId) {
         return state.resource(Resource.Type.CLIENT, nameOrId)
-                .or(() -> uuid(nameOrId).flatMap(state::resource))
-                .map(VersionedResource::resource)
-                .filter(r -> r.type() == Resource.Type.CLIENT)
+                .or(() -> uuid(nameOrId).flatMap(state::resource)).filter(r -> r.resource().type() == Resource.Type.CLIENT)
                 .map(RecordView::read)
                 .orElseThrow(() ->
                         new ApiException(
@@ -157,9 +151,7 @@ public final class RecordView {
     }
 
     public Optional<Client> client(UUID id) {
-        return state.resource(id)
-                .map(VersionedResource::resource)
-                .filter(r -> r.type() == Resource.Type.CLIENT)
+        return state.resource(id).filter(r -> r.resource().type() == Resource.Type.CLIENT)
                 .map(RecordView::read);
     }
 
@@ -197,13 +189,13 @@ public final class RecordView {
         if (only != null) {
             return only.stream().flatMap(id -> client(id).stream()).toList();
         }
-        return LISTED.computeIfAbsent(
+        return LISTED.of(
                 state.resources(Resource.Type.CLIENT),
-                all -> all.stream().map(client -> read(client.resource())).toList());
+                all -> all.stream().map(RecordView::read).toList());
     }
 
-    private static Client read(Resource client) {
-        return READ.computeIfAbsent(client, r -> new Client(r.id(), ClientResource.of(r)));
+    private static Client read(VersionedResource client) {
+return new Client(client.resource().id(), client.asClient());
     }
 
     public GroupResource group(Client client) {

@@ -1,6 +1,6 @@
 package io.holdfast.node.service;
 
-import com.google.common.collect.MapMaker;
+import io.holdfast.agent.Memo;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.record.OwnerNotes;
 import io.holdfast.node.record.Owners;
@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -36,8 +35,7 @@ public final class OwnerFacts {
                     Resource.Type.PORTAL);
 
     /** By the list of clients that they were made of. */
-    private static final Map<List<VersionedResource>, Found> FOUND =
-            new MapMaker().weakKeys().makeMap();
+    private static final Memo<List<VersionedResource>, Found> FOUND = new Memo<>();
 
     /** @param of the very lists of the other types */
     private record Found(List<List<VersionedResource>> of, Instant at, List<Fact> facts) {}
@@ -48,25 +46,14 @@ public final class OwnerFacts {
     @SuppressWarnings("ReferenceEquality") // a list that has changed is another one
     public static Stream<Fact> of(ClusterState state, Instant now) {
         List<List<VersionedResource>> lists = MADE_OF.stream().map(state::resources).toList();
-        Found before = FOUND.get(state.resources(Resource.Type.CLIENT));
-        if (before != null
-                && Duration.between(before.at(), now).abs().compareTo(KEPT) < 0
-                && IntStream.range(0, lists.size())
-                        .allMatch(i -> lists.get(i) == before.of().get(i))) {
-            return before.facts().stream();
-        }
-        List<Fact> facts =
-                Stream.of(
-                                Verdicts.facts(state, now),
-                                asking(state),
-                                declined(state),
-                                orphaned(state),
-                                portals(state, now))
-                        .flatMap(some -> some)
-                        .toList();
-        FOUND.put(state.resources(Resource.Type.CLIENT), new Found(lists, now, facts));
-        return facts.stream();
-    }
+        return FOUND.of(state.resources(Resource.Type.CLIENT),
+ before -> Duration.between(before.at(), now).abs().compareTo(KEPT) < 0 && IntStream.range(0, lists.size()).allMatch(i -> lists.get(i) == before.of().get(i)),
+ _ -> new Found(lists, now, find(state, now))).facts().stream();
+}
+
+private static List<Fact> find(ClusterState state, Instant now) {
+return Stream.of(Verdicts.facts(state, now), asking(state), declined(state), orphaned(state), portals(state, now)).flatMap(some -> some).toList();
+}
 
     private static Stream<RecordView.Client> inUse(ClusterState state, Stream<UUID> ids) {
         RecordView record = RecordView.in(state);

@@ -3,6 +3,7 @@ package io.holdfast.node.service;
 import io.holdfast.node.record.Pools;
 import io.holdfast.standard.DeviceResource;
 import com.google.common.collect.MapMaker;
+import io.holdfast.agent.Memo;
 import io.holdfast.agent.files.FileScanner;
 import io.holdfast.agent.push.Attested;
 import io.holdfast.node.api.ApiException;
@@ -41,8 +42,7 @@ import org.jspecify.annotations.Nullable;
 /** The resource DB, as the leader writes it. Nothing unreadable is ever stored. Thread-safe. */
 final class ResourceService {
     /** For as long as a record has this very list of the resources of a type. */
-    private static final Map<List<VersionedResource>, List<ResourceView>> VIEWS =
-            new MapMaker().weakKeys().makeMap();
+    private static final Memo<List<VersionedResource>, List<ResourceView>> VIEWS = new Memo<>();
 
     /** What a change of retention ends within that time is told. */
     private static final Duration AHEAD = Duration.ofDays(7);
@@ -67,7 +67,7 @@ final class ResourceService {
         try {
             return type == null
                     ? views(state.resources())
-                    : VIEWS.computeIfAbsent(
+                    : VIEWS.of(
                             state.resources(ResourceView.typeOf(type)), ResourceService::views);
         } catch (FormatException e) {
             throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");

@@ -1,7 +1,7 @@
 package io.holdfast.node.service;
 
+import io.holdfast.agent.Memo;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.google.common.cache.CacheBuilder;
 import io.holdfast.agent.pki.Credentials;
 import io.holdfast.agent.pki.Pem;
 import io.holdfast.agent.tls.CertifiedRights;
@@ -58,8 +58,7 @@ final class Verdicts {
     private final TlsMaterial tls;
 
     /** By the resource itself, which is another one when it changes. */
-    private final Map<Resource, OwnerApi.Verdict> checked =
-            CacheBuilder.newBuilder().weakKeys().<Resource, OwnerApi.Verdict>build().asMap();
+    private final Memo<Resource, OwnerApi.Verdict> checked = new Memo<>();
 
     Verdicts(TlsMaterial tls) {
         this.tls = tls;
@@ -197,7 +196,7 @@ final class Verdicts {
 
     /** What a resource says, and whether its signature proves that. */
     OwnerApi.Verdict brief(Resource verdict) {
-        return checked.computeIfAbsent(
+        return checked.of(
                 verdict,
                 _ -> {
                     OwnerApi.Verdict all = read(verdict);

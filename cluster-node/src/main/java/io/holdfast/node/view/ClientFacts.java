@@ -1,6 +1,6 @@
 package io.holdfast.node.view;
 
-import com.google.common.collect.MapMaker;
+import io.holdfast.agent.Memo;
 import io.holdfast.node.api.Glance;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.view.Needs.Fact;
@@ -8,7 +8,6 @@ import io.holdfast.replication.state.ClusterState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 
 /**
  * {@link ScheduledBackups#facts}, which looks at every client. Pages share one answer while the record stays as it is; so
@@ -16,7 +15,7 @@ import java.util.Map;
  */
 public final class ClientFacts {
     private static final Duration KEPT = Duration.ofSeconds(30);
-    private static final Map<ClusterState, Found> FOUND = new MapMaker().weakKeys().makeMap();
+    private static final Memo<ClusterState, Found> FOUND = new Memo<>();
 
     private record Found(Instant at, List<Fact> facts) {}
 
@@ -27,13 +26,7 @@ public final class ClientFacts {
         if (lookup.isNarrowed()) {
             return ScheduledBackups.facts(lookup, now);
         }
-        Found found = FOUND.get(lookup.state());
-        if (found == null
-                || !Glance.isCurrent()
-                || Duration.between(found.at(), now).abs().compareTo(KEPT) >= 0) {
-            found = new Found(now, List.copyOf(ScheduledBackups.facts(lookup, now)));
-            FOUND.put(lookup.state(), found);
-        }
-        return found.facts();
+        return FOUND.of(lookup.state(), found -> Glance.isCurrent() && Duration.between(found.at(), now).abs().compareTo(KEPT) < 0,
+ _ -> new Found(now, List.copyOf(ScheduledBackups.facts(lookup, now)))).facts();
     }
 }

@@ -4,6 +4,7 @@ import static io.holdfast.replication.state.Codec.epoch;
 import static io.holdfast.replication.state.Codec.resource;
 import static io.holdfast.replication.state.Codec.uuid;
 
+import io.holdfast.standard.ReplicationResource;
 import io.holdfast.modeswitch.ResolveTable;
 import io.holdfast.replication.proto.cluster.v1.State;
 import io.holdfast.replication.state.Reply.Code;
@@ -56,11 +57,9 @@ final class ResourceSection extends Section {
         private synchronized ResolveTable make(ResourceSection resources) {
             ResolveTable known = table;
             if (known == null) {
-                List<Resource> all = new ArrayList<>();
-                for (Resource.Type type : TYPES) {
-                    resources.ofType(type).forEach(r -> all.add(r.resource()));
-                }
-                known = ResolveTable.of(all);
+                known = ResolveTable.of(
+resources.ofType(Resource.Type.REPLICATION).stream().map(row -> ReplicationResource.of(row.resource())).toList(),
+resources.ofType(Resource.Type.CLIENT).stream().map(VersionedResource::asClient).toList());
                 table = known;
             }
             return known;

@@ -1,5 +1,7 @@
 package io.holdfast.replication.state;
 
+import io.holdfast.standard.ClientResource;
+import io.holdfast.agent.Memo;
 import io.holdfast.standard.Resource;
 
 /**
@@ -14,5 +16,11 @@ public record VersionedResource(Resource resource, long version, long ruledMicro
     /** As it was made. */
     public VersionedResource(Resource resource, long version) {
         this(resource, version, 0);
+    }
+    private static final Memo<Resource, ClientResource> CLIENTS = new Memo<>();
+
+    /** What a client's resource says. Each version is read once: its addresses and rules take long to check. */
+    public ClientResource asClient() {
+        return CLIENTS.of(resource, ClientResource::of);
     }
 }
