@@ -51,6 +51,7 @@ public record ClientResource(
     public static final int MOST_SOURCES = 100;
 
     private static final Pattern ROUNDABOUT = Pattern.compile("/(\\.{0,2}/|\\.{1,2}$)");
+    private static final Pattern LAST_SLASHES = Pattern.compile("(?<=.)/+$");
     private static final int MOST_SOURCE_CHARS = 8_000;
 
     /** Of a named source: it is the name of a folder in its pieces. */
@@ -174,7 +175,7 @@ public record ClientResource(
     private static String canonical(String source) {
         return Source.isNamed(source)
                 ? Source.parse(source).toString()
-                : source.replaceAll("(?<=.)/+$", "");
+                : LAST_SLASHES.matcher(source).replaceAll("");
     }
 
     /**

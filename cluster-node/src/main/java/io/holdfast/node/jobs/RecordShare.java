@@ -25,13 +25,8 @@ final class RecordShare {
 
     private RecordShare() {}
 
-    /** Looks at all jobs once. */
     static boolean isUsedUp(ClusterState state, UUID client) {
-        return state.jobs().stream()
-                        .filter(job -> job.client().equals(client))
-                        .mapToLong(RecordShare::chars)
-                        .sum()
-                > MOST_CHARS;
+        return state.jobsOf(client).stream().mapToLong(RecordShare::chars).sum() > MOST_CHARS;
     }
 
     private static long chars(JobRecord job) {

@@ -57,7 +57,9 @@ public record RecoveryTime(Duration target, Optional<Measured> measured) {
 
     /** Of each client that has such a restore among the jobs of the record, whatever its policy. */
     public static Map<UUID, Measured> measurements(RecordView lookup) {
-        return TOLD.of(lookup.state().jobs(), _ -> measure(lookup.state()));
+        return lookup.state().restores().isEmpty()
+                ? Map.of()
+                : TOLD.of(lookup.state().jobs(), _ -> measure(lookup.state()));
     }
 
     private static Map<UUID, Measured> measure(ClusterState state) {

@@ -340,10 +340,9 @@ record Shrinkage(String source, How how, long before, long now) {
 
     /** The complete backups of a client, newest first. */
     private static Stream<JobRecord> before(ClusterState state, UUID client) {
-        return state.jobs().stream()
-                .filter(j -> j.client().equals(client) && j.row().isPresent())
-                .filter(j -> j.kind().equals("backup") && j.state().isComplete())
-                .sorted(Comparator.comparingLong(JobRecord::openedMicros).reversed());
+        return state.jobsOf(client).stream()
+                .filter(j ->
+                        j.row().isPresent() && j.kind().equals("backup") && j.state().isComplete());
     }
 
     /**

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.holdfast.agent.DurableFile;
 import io.holdfast.replication.state.ClusterState;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -39,19 +38,16 @@ final class SnapshotFile {
 
     static void write(Path file, Content content) throws IOException {
         ByteString state = content.state().toBytes();
-        ByteString.Output bytes = ByteString.newOutput(HEADER + state.size() + DIGEST);
-        DataOutputStream out = new DataOutputStream(bytes);
-        out.writeInt(MAGIC);
-        out.writeInt(VERSION);
-        out.writeLong(content.term());
-        out.writeLong(content.index());
-        out.writeInt(state.size());
-        state.writeTo(out);
-        out.flush();
-        byte[] body = bytes.toByteString().toByteArray();
-        out.write(sha256(body, body.length));
-        out.flush();
-        DurableFile.write(file, bytes.toByteString().toByteArray());
+        // One copy beside the state's bytes, which may be a tenth of the heap.
+        ByteBuffer out = ByteBuffer.allocate(HEADER + state.size() + DIGEST);
+        out.putInt(MAGIC)
+                .putInt(VERSION)
+                .putLong(content.term())
+                .putLong(content.index())
+                .putInt(state.size());
+        state.copyTo(out);
+        out.put(sha256(out.array(), out.position()));
+        DurableFile.write(file, out.array());
     }
 
     /** Reads a file. @throws IOException when it is damaged or of an unknown version */

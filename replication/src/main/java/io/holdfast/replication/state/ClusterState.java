@@ -150,7 +150,7 @@ public final class ClusterState {
 
     /** All jobs, oldest id first. */
     public List<JobRecord> jobs() {
-        return s.jobs.lists().all();
+        return s.jobs.byId.list();
     }
 
     /** The jobs of one client, the one that began last first. Looks at no others. */
@@ -160,12 +160,12 @@ public final class ClusterState {
 
     /** The restores, oldest id first. */
     public List<JobRecord> restores() {
-        return s.jobs.lists().restores();
+        return s.jobs.restores.list();
     }
 
     /** The jobs that a planned move has stopped, oldest id first. */
     public List<JobRecord> checkpointedJobs() {
-        return s.jobs.lists().checkpointed();
+        return s.jobs.checkpointed.list();
     }
 
     /**
@@ -195,13 +195,14 @@ public final class ClusterState {
 
     /** The jobs that are open. */
     public List<JobRecord> openJobs() {
-        return s.jobs.open();
+        return s.jobs.open.list();
     }
 
     /** The completed jobs whose pieces are not DR_PROTECTED, oldest id first. */
     public List<JobRecord> unprotectedPieces() {
         Set<UUID> lost = lostPieces();
-        return s.jobs.lists().unprotected().stream().filter(j -> !lost.contains(j.id())).toList();
+        List<JobRecord> all = s.jobs.unprotected.list();
+        return lost.isEmpty() ? all : all.stream().filter(j -> !lost.contains(j.id())).toList();
     }
 
     /**
@@ -252,7 +253,7 @@ public final class ClusterState {
 
     /** The expired pieces that may still be at a site, and those that one site keeps, by id. */
     public List<Expiry> expiries() {
-        return s.lifetime.expiries.values().toList();
+        return s.lifetime.expiries.list();
     }
 
     /** The expiry of a piece; empty when it has not expired, or is gone from both sites. */
@@ -363,7 +364,7 @@ public final class ClusterState {
 
     /** What a loss of the active site would put into the loss ledger now. */
     public List<JobRecord> atRisk() {
-        return Stream.concat(openJobs().stream(), s.jobs.lists().unprotected().stream())
+        return Stream.concat(openJobs().stream(), s.jobs.unprotected.list().stream())
                 .sorted(Comparator.comparing(JobRecord::id))
                 .toList();
     }

@@ -2,6 +2,8 @@ package io.holdfast.replication.state;
 
 import static io.holdfast.replication.state.Codec.uuid;
 
+import java.util.function.UnaryOperator;
+import java.util.function.Predicate;
 import io.holdfast.replication.proto.cluster.v1.State;
 import io.holdfast.replication.state.Reply.Code;
 import io.holdfast.replication.state.Reply.Done;
@@ -15,7 +17,6 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /** Jobs and what became of their pieces, with the Protected ledger; and of each client, when it was backed up last. */
 final class JobSection extends Section {
@@ -40,7 +41,30 @@ final class JobSection extends Section {
     /** Of the clients whose newest good backup was of a job that is kept no more. */
     private PersistentMap<UUID, Long> backedBefore = PersistentMap.empty();
 
-    private volatile @Nullable Lists lists;
+    // Those that loops and pages ask for after each change, which must not cost a look at all jobs.
+    Some open = new Some(job -> job.state() == JobState.OPEN);
+    Some unprotected = new Some(JobRecord::isUnprotectedPiece);
+    Some checkpointed = new Some(job -> job.state() == JobState.CHECKPOINTED);
+    Some restores = new Some(job -> job.kind().equals("restore"));
+
+    /** The jobs of which something is true, by id. */
+    record Some(Predicate<JobRecord> which, PersistentMap<UUID, JobRecord> byId) {
+        Some(Predicate<JobRecord> which) {
+            this(which, PersistentMap.empty());
+        }
+
+        Some with(JobRecord job) {
+            return which.test(job) ? new Some(which, byId.with(job.id(), job)) : without(job);
+        }
+
+        Some without(JobRecord job) {
+            return new Some(which, byId.without(job.id()));
+        }
+
+        List<JobRecord> list() {
+            return byId.list();
+        }
+    }
 
     JobSection(Sections all) {
         super(all);
@@ -56,9 +80,17 @@ final class JobSection extends Section {
     void keep(JobRecord job) {
         byId.get(job.id()).ifPresent(this::unlist);
         byId = byId.with(job.id(), job);
+        sort(some -> some.with(job));
         List<JobRecord> own = new ArrayList<>(byClient.get(job.client()).orElse(List.of()));
         own.add(-1 - Collections.binarySearch(own, job, NEWEST_FIRST), job);
         byClient = byClient.with(job.client(), Collections.unmodifiableList(own));
+    }
+
+    private void sort(UnaryOperator<Some> change) {
+        open = change.apply(open);
+        unprotected = change.apply(unprotected);
+        checkpointed = change.apply(checkpointed);
+        restores = change.apply(restores);
     }
 
     private void unlist(JobRecord job) {
@@ -73,43 +105,12 @@ final class JobSection extends Section {
     /** Begins with the jobs that were read from bytes. */
     void begin(SortedMap<UUID, JobRecord> jobs) {
         byId = PersistentMap.copyOf(jobs);
+        jobs.values().forEach(job -> sort(some -> some.with(job)));
         SortedMap<UUID, List<JobRecord>> own = new TreeMap<>();
         jobs.values()
                 .forEach(job -> own.computeIfAbsent(job.client(), _ -> new ArrayList<>()).add(job));
         own.replaceAll((_, some) -> some.stream().sorted(NEWEST_FIRST).toList());
         byClient = PersistentMap.copyOf(own);
-    }
-
-    /** The jobs of one map, in the lists that pages and loops ask for again and again. */
-    record Lists(
-            PersistentMap<UUID, JobRecord> of,
-            List<JobRecord> all,
-            List<JobRecord> open,
-            List<JobRecord> unprotected,
-            List<JobRecord> checkpointed,
-            List<JobRecord> restores) {}
-
-    /** Made when they are first asked for, and kept while no job changes. */
-    @SuppressWarnings("ReferenceEquality") // a map that has changed is another one
-    Lists lists() {
-        Lists known = lists;
-        if (known == null || known.of() != byId) {
-            List<JobRecord> jobs = byId.values().toList();
-            known =
-                    new Lists(
-                            byId,
-                            jobs,
-                            jobs.stream().filter(j -> j.state() == JobState.OPEN).toList(),
-                            jobs.stream().filter(JobRecord::isUnprotectedPiece).toList(),
-                            jobs.stream().filter(j -> j.state() == JobState.CHECKPOINTED).toList(),
-                            jobs.stream().filter(j -> j.kind().equals("restore")).toList());
-            lists = known;
-        }
-        return known;
-    }
-
-    List<JobRecord> open() {
-        return lists().open();
     }
 
     /** The job that is forgotten next, when there are too many; it is looked for among the oldest alone. */
@@ -306,11 +307,11 @@ final class JobSection extends Section {
     }
 
     void endOpen(Epoch by, long now) {
-        for (JobRecord open : open()) {
+        for (JobRecord job : open.list()) {
             put(
-                    open.ended(
+                    job.ended(
                             new Command.JobEnded(
-                                    open.id(),
+                                    job.id(),
                                     JobState.CANCELLED,
                                     Optional.empty(),
                                     Optional.empty(),
@@ -329,6 +330,7 @@ final class JobSection extends Section {
 
     private void forget(JobRecord job) {
         byId = byId.without(job.id());
+        sort(some -> some.without(job));
         unlist(job);
         dropped++;
         if (job.isGoodBackup()

@@ -1,5 +1,7 @@
 package io.holdfast.replication.state;
 
+import java.util.Collections;
+import java.util.ArrayList;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
@@ -29,6 +31,7 @@ public final class PersistentMap<K extends Comparable<? super K>, V>
 
     private final @Nullable Node<K, V> root;
     private final int size;
+    private volatile @Nullable List<V> listed;
 
     private PersistentMap(@Nullable Node<K, V> root, int size) {
         this.root = root;
@@ -106,6 +109,25 @@ public final class PersistentMap<K extends Comparable<? super K>, V>
     /** The values, by ascending key. */
     public Stream<V> values() {
         return StreamSupport.stream(spliterator(), false).map(Map.Entry::getValue);
+    }
+
+    /** The same as a list: made when it is first asked for, and the very same one from then on. */
+    public List<V> list() {
+        List<V> known = listed;
+        if (known == null) {
+            List<V> all = new ArrayList<>(size);
+            collect(root, all);
+            known = Collections.unmodifiableList(all);
+            listed = known;
+        }
+        return known;
+    }
+
+    private static <K, V> void collect(@Nullable Node<K, V> from, List<V> into) {
+        for (Node<K, V> node = from; node != null; node = node.right) {
+            collect(node.left, into);
+            into.add(node.value);
+        }
     }
 
     @Override

@@ -138,8 +138,7 @@ public final class References {
         }
         Optional<String> open =
                 resource.type() == Resource.Type.CLIENT
-                        ? state.jobs().stream()
-                                .filter(j -> j.client().equals(resource.id()))
+                        ? state.jobsOf(resource.id()).stream()
                                 .filter(j -> j.state() == JobState.OPEN || j.awaitsSuccessor())
                                 .map(j -> "job " + j.id() + " of it has not ended")
                                 .findFirst()
