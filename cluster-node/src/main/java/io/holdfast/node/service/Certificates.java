@@ -97,6 +97,11 @@ public final class Certificates implements AutoCloseable {
     private List<VersionedResource> learned = List.of();
     private volatile @Nullable Endings endings;
     private final Semaphore dialling = new Semaphore(AT_ONCE);
+    private final VisitPace pace = new VisitPace();
+
+    /** Of the revocations, in the round before. */
+    private String digestBefore;
+
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
     private record Endings(Instant at, List<MachineReport.Ending> all) {}
@@ -142,6 +147,7 @@ public final class Certificates implements AutoCloseable {
         this.submit = submit;
         this.role = role;
         this.clock = clock;
+        this.digestBefore = revocations.digest();
         own.put(tls.identity().subject(), tls);
         others.forEach(t -> own.put(t.identity().subject(), t));
     }
@@ -189,26 +195,66 @@ public final class Certificates implements AutoCloseable {
         long now = System.nanoTime();
         String digest = revocations.digest();
         List<VersionedResource> clients = state.resources(Resource.Type.CLIENT);
-        seen.keySet().removeIf(id -> state.resource(id).isEmpty());
+        boolean isNew = !digest.equals(digestBefore);
+        digestBefore = digest;
+        if (seen.size() > clients.size()) {
+            seen.keySet().removeIf(id -> state.resource(id).isEmpty());
+        }
+        // A revocation waits for no pace.
         for (VersionedResource client : clients) {
             Seen last = seen.get(client.resource().id());
-            boolean due =
-                    last == null
-                            || !last.busy()
-                                    && (now - last.nextNanos() >= 0
-                                            || last.problem() == null
-                                                    && !last.digest().equals(digest));
-            if (due
-                    && client.resource()
-                            .optional()
-                            .containsKey(RecordedKey.field(keySite(client.resource())))) {
-                seen.put(
-                        client.resource().id(),
-                        last == null
-                                ? new Seen(List.of(), "", true, now, null)
-                                : new Seen(last.chain(), last.digest(), true, now, last.problem()));
-                threads.execute(() -> visit(client.resource()));
+            if ((last == null
+                            ? isNew
+                            : !last.busy()
+                                    && last.problem() == null
+                                    && !last.digest().equals(digest))
+                    && hasKey(client.resource())) {
+                begin(client.resource(), () -> tellNews(client.resource()));
             }
+        }
+        for (VersionedResource client :
+                pace.next(clients, one -> isToBeAsked(one.resource(), now), now)) {
+            begin(
+                    client.resource(),
+                    () -> {
+                        try {
+                            visit(client.resource());
+                        } finally {
+                            pace.ended();
+                        }
+                    });
+        }
+    }
+
+    private boolean hasKey(Resource client) {
+        return client.optional().containsKey(RecordedKey.field(keySite(client)));
+    }
+
+    private boolean isToBeAsked(Resource client, long nowNanos) {
+        Seen last = seen.get(client.id());
+        return (last == null || !last.busy() && nowNanos - last.nextNanos() >= 0) && hasKey(client);
+    }
+
+    private void begin(Resource client, Runnable visit) {
+        seen.compute(
+                client.id(),
+                (_, last) ->
+                        last == null
+                                ? new Seen(List.of(), "", true, 0, null)
+                                : new Seen(last.chain(), last.digest(), true, 0, last.problem()));
+        threads.execute(visit);
+    }
+
+    private void tellNews(Resource client) {
+        try {
+            dialling.acquire();
+        } catch (InterruptedException e) {
+            return; // closed
+        }
+        try {
+            visit(client);
+        } finally {
+            dialling.release();
         }
     }
 
@@ -216,20 +262,13 @@ public final class Certificates implements AutoCloseable {
         Seen last = seen.getOrDefault(client.id(), new Seen(List.of(), "", true, 0, null));
         Seen next;
         try {
-            dialling.acquire();
-            try {
-                next = ask(client);
-            } finally {
-                dialling.release();
-            }
+            next = ask(client);
         } catch (StatusRuntimeException e) {
             next = silent(last, String.valueOf(AgentWords.refusal(e).getMessage()));
         } catch (ApiException e) {
             next = silent(last, String.valueOf(e.getMessage()));
         } catch (CertificateException | FormatException e) {
             next = silent(last, "Its agent shows no certificate that can be read");
-        } catch (InterruptedException e) {
-            return;
         }
         String problem = next.problem();
         if (problem != null && !problem.equals(last.problem())) {
