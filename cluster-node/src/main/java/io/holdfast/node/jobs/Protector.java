@@ -1,5 +1,10 @@
 package io.holdfast.node.jobs;
 
+import java.util.stream.IntStream;
+import java.util.stream.Gatherers;
+import java.util.Set;
+import java.util.BitSet;
+import java.util.ArrayList;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.record.ClusterLog;
@@ -31,7 +36,8 @@ import org.slf4j.LoggerFactory;
  * before it takes one), the other site's catalog has its row, and the job's record is acknowledged by
  * the other site. The mark is shown once it is acknowledged there itself.
  *
- * <p>Runs on the active leader. Cost: two small calls for each unprotected piece and round.
+ * <p>Runs on the active leader. A round asks each store once, and the catalog for each piece that the store has. Its marks are written side by
+ * side, as backups end side by side: one after the other they would fall behind all night.
  */
 public final class Protector {
     private static final Logger LOG = LoggerFactory.getLogger(Protector.class);
@@ -39,6 +45,8 @@ public final class Protector {
 
     /** So that the pieces of one client, which the other site may never take, keep no other waiting. */
     private static final int OF_ONE_CLIENT = 20;
+
+    private static final int AT_ONCE = 16;
 
     private final ClusterLog log;
     private final Peers peers;
@@ -80,55 +88,82 @@ public final class Protector {
                 return 0;
             }
         }
-        int marked = 0;
-        for (JobRecord job : waiting) {
-            try {
-                if (isThere(lookup, job)) {
-                    marks.asked(job.id());
-                    Written written =
-                            log.submit(
-                                    new Command.ProtectedMark(job.id()),
-                                    UUID.nameUUIDFromBytes(
-                                            ("protected/"
-                                                            + lookup.mbr().revision()
-                                                            + "/"
-                                                            + job.epoch()
-                                                            + "/"
-                                                            + job.id())
-                                                    .getBytes(StandardCharsets.UTF_8)));
-                    marks.written(job.id(), written.index());
-                    marked++;
-                }
-            } catch (RemoteException | ApiException e) {
-                LOG.debug("Piece of job {} is not protected yet: {}", job.id(), e.getMessage());
-            }
-        }
-        return marked;
+        Site active = state.epoch().site();
+        List<JobRecord> there = stored(lookup, waiting, active.peer());
+        // A piece that the other site had taken before it was lost may be there only.
+        Set<JobRecord> here =
+                Set.copyOf(
+                        stored(
+                                lookup,
+                                there.stream().filter(job -> job.epoch().site() != active).toList(),
+                                active));
+        return there.stream()
+                .filter(job -> job.epoch().site() == active || here.contains(job))
+                .gather(Gatherers.mapConcurrent(AT_ONCE, job -> mark(lookup, job)))
+                .mapToInt(marked -> marked ? 1 : 0)
+                .sum();
     }
 
-    private boolean isThere(RecordView lookup, JobRecord job) throws RemoteException {
-        CatalogRecord row = job.row().orElseThrow();
-        // A piece that the other site had taken before it was lost may be there only.
+    /** Marks a piece that the stores have, if the catalogs list it. */
+    private boolean mark(RecordView lookup, JobRecord job) {
         Site active = lookup.state().epoch().site();
-        Site other = active.peer();
+        try {
+            if (!isListed(lookup, job, active.peer())
+                    || job.epoch().site() != active && !isListed(lookup, job, active)) {
+                return false;
+            }
+            marks.asked(job.id());
+            String operation =
+                    "protected/" + lookup.mbr().revision() + "/" + job.epoch() + "/" + job.id();
+            Written written =
+                    log.submit(
+                            new Command.ProtectedMark(job.id()),
+                            UUID.nameUUIDFromBytes(operation.getBytes(StandardCharsets.UTF_8)));
+            marks.written(job.id(), written.index());
+            return true;
+        } catch (RemoteException | ApiException e) {
+            LOG.debug("Piece of job {} is not protected yet: {}", job.id(), e.getMessage());
+            return false;
+        }
+    }
+
+    private boolean isListed(RecordView lookup, JobRecord job, Site at) throws RemoteException {
+        CatalogRecord row = job.row().orElseThrow();
         Optional<CatalogResource> catalog =
                 lookup.catalogs().stream()
                         .filter(c -> c.name().equals(row.originCatalog()))
                         .findFirst();
-        if (catalog.isEmpty()) {
-            return false;
-        }
-        return isAt(lookup, job, catalog.get(), other)
-                && (job.epoch().site() == active || isAt(lookup, job, catalog.get(), active));
+        return catalog.isPresent()
+                && peers.catalog(Peers.servedAt(lookup, catalog.get(), at))
+                        .get(row.piece())
+                        .isPresent();
     }
 
-    private boolean isAt(RecordView lookup, JobRecord job, CatalogResource catalog, Site at)
-            throws RemoteException {
-        CatalogRecord row = job.row().orElseThrow();
-        Optional<Endpoint> storage = Peers.storageAt(lookup, Identifier.parse(row.location()), at);
-        return storage.isPresent()
-                && peers.storage(storage.get()).holds(job.id(), job.pieceHeader().orElseThrow())
-                && peers.catalog(Peers.servedAt(lookup, catalog, at)).get(row.piece()).isPresent();
+    /** Those whose pieces a site's stores hold durably. */
+    private List<JobRecord> stored(RecordView lookup, List<JobRecord> jobs, Site at) {
+        Map<Endpoint, List<JobRecord>> byStorage = new HashMap<>();
+        for (JobRecord job : jobs) {
+            Peers.storageAt(lookup, Identifier.parse(job.row().orElseThrow().location()), at)
+                    .ifPresent(storage ->
+                            byStorage.computeIfAbsent(storage, _ -> new ArrayList<>()).add(job));
+        }
+        List<JobRecord> stored = new ArrayList<>();
+        byStorage.forEach((storage, asked) -> {
+            try {
+                BitSet missing =
+                        peers.storage(storage).lacks(
+                                asked.getFirst().id(),
+                                asked.stream()
+                                        .map(job -> job.pieceHeader().orElseThrow())
+                                        .toList());
+                IntStream.range(0, asked.size())
+                        .filter(i -> !missing.get(i))
+                        .forEach(i -> stored.add(asked.get(i)));
+            } catch (RemoteException e) {
+                LOG.debug("No piece of storage {} is protected now: {}", storage, e.getMessage());
+            }
+        });
+        return stored;
     }
 
     /**

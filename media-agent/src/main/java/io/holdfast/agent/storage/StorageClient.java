@@ -158,6 +158,17 @@ public final class StorageClient implements Storage {
         return Wire.bits(reply.getKnown());
     }
 
+/** In one question. */
+@Override
+public BitSet lacks(UUID operation, List<ChunkId> pieces) throws RemoteException {
+StorageSession session = replicate(operation);
+try {
+return missing(session, pieces);
+} finally {
+closeSession(session);
+}
+}
+
     /**
      * Which of {@code ids} the storage lacks; bit i stands for {@code ids.get(i)}. What it has is
      * pinned for the session. Any number of ids: they are asked in batches of 4096.
