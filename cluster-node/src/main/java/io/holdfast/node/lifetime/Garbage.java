@@ -64,6 +64,7 @@ public final class Garbage {
     private final ClusterLog log;
     private final PeerWatch watch;
     private final Lifetimes lifetimes;
+    private final Tombstones tombstones;
     private final StoreCollectors collectors;
     private final Site site;
     private final Duration every;
@@ -89,11 +90,12 @@ public final class Garbage {
         this.log = log;
         this.watch = watch;
         this.lifetimes = new Lifetimes(log, peers, shown, delay, clock);
+        this.tombstones = new Tombstones(log, peers);
         this.collectors = new StoreCollectors(self, log, peers, clock);
         this.site = site;
         this.every = every;
         this.standings = new GcStandings(site, watch, collectors, delay);
-        this.report = new GcReport(log, peers, lifetimes, collectors, standings);
+        this.report = new GcReport(log, peers, tombstones, collectors, standings);
     }
 
     public Lifetimes lifetimes() {
@@ -203,7 +205,7 @@ public final class Garbage {
             LOG.debug("Expiries wait for the other site");
             return seen;
         }
-        lifetimes.bury(lookup, expiries);
+        tombstones.bury(lookup, expiries);
         settle(lookup, seen, ending);
         OptionalLong skew = standings.skew(lookup.state(), seen);
         waits = new Waits(collectors.nowMicros(), waits(lookup, seen));
@@ -359,7 +361,7 @@ public final class Garbage {
     private StoreOrders.Known known(Holdings holdings, StoreCollectors.Store store, long skew) {
         return holdings.known(
                 store,
-                piece -> lifetimes.isBuried(store.site(), piece),
+                piece -> tombstones.isBuried(store.site(), piece),
                 skew,
                 standings.standing(holdings.lookup(), store));
     }
@@ -428,8 +430,8 @@ public final class Garbage {
             boolean absent =
                     asked.get(i).isEverywhere()
                             && held.stream().noneMatch(h -> h.get(at))
-                            && lifetimes.isBuried(Site.LOCAL, piece)
-                            && (lookup.state().hasOneSite() || lifetimes.isBuried(Site.DR, piece));
+                            && tombstones.isBuried(Site.LOCAL, piece)
+                            && (lookup.state().hasOneSite() || tombstones.isBuried(Site.DR, piece));
             if (!absent) {
                 absentSince.remove(piece);
             } else if (now - absentSince.computeIfAbsent(piece, _ -> now) > grace) {
@@ -440,7 +442,7 @@ public final class Garbage {
         if (!some.isEmpty()) {
             log.submit(new Command.ExpirySettled(some));
             some.forEach(absentSince::remove);
-            lifetimes.settled(some);
+            tombstones.settled(some);
         }
     }
 
@@ -519,7 +521,7 @@ public final class Garbage {
             Holdings holdings = holdings(lookup);
             boolean lasting = isLasting(lookup.state());
             if (lasting) {
-                lifetimes.look(lookup, lookup.state().expiries());
+                tombstones.look(lookup, lookup.state().expiries());
             }
             OptionalLong skew = standings.skew(lookup.state(), seen);
             List<Lifetimes.Ruled> ruled =

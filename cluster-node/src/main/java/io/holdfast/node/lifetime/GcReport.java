@@ -40,19 +40,19 @@ final class GcReport {
 
     private final ClusterLog log;
     private final Peers peers;
-    private final Lifetimes lifetimes;
+    private final Tombstones tombstones;
     private final StoreCollectors collectors;
     private final GcStandings standings;
 
     GcReport(
             ClusterLog log,
             Peers peers,
-            Lifetimes lifetimes,
+            Tombstones tombstones,
             StoreCollectors collectors,
             GcStandings standings) {
         this.log = log;
         this.peers = peers;
-        this.lifetimes = lifetimes;
+        this.tombstones = tombstones;
         this.collectors = collectors;
         this.standings = standings;
     }
@@ -182,7 +182,7 @@ final class GcReport {
                                 store,
                                 expiry,
                                 elsewhere,
-                                piece -> lifetimes.isBuried(store.site(), piece),
+                                piece -> tombstones.isBuried(store.site(), piece),
                                 lasting);
                 fates.computeIfAbsent(fate, _ -> new ArrayList<>()).add(expiry.header());
                 reasons.put(expiry.piece(), fate.kind() + ": " + expiry.reason());

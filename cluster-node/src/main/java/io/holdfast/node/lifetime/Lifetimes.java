@@ -1,6 +1,5 @@
 package io.holdfast.node.lifetime;
 
-import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
@@ -23,7 +22,6 @@ import io.holdfast.replication.state.Expiry;
 import io.holdfast.replication.state.Hold;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
-import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
@@ -42,14 +40,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How long data pieces stay: what retention decides, expiry by name, legal holds, and the tombstones
- * that follow. Runs on the active leader. The order of an end is: Expire in the log; once that is
+ * How long data pieces stay: what retention decides, expiry by name, and legal holds; {@link Tombstones}
+ * follow. Runs on the active leader. The order of an end is: Expire in the log; once that is
  * acknowledged by the other site, a tombstone in the active catalog, which the pump carries over; then a
  * mark at each site whose catalog has it. A piece that expires at one site, while the other keeps it (G5),
  * gets no tombstone: the catalogs go on listing it, and the store of that one site lets it go.
@@ -60,13 +57,8 @@ import org.slf4j.LoggerFactory;
 public final class Lifetimes {
     private static final Logger LOG = LoggerFactory.getLogger(Lifetimes.class);
 
-    private static final int MAX_REASON = 1_000;
-
     private final ClusterLog log;
     private final Peers peers;
-
-    /** Pieces whose tombstone was seen in the catalogs of a site; a tombstone never goes. */
-    private final Map<Site, Set<UUID>> buried = new EnumMap<>(Site.class);
 
     private final Predicate<JobRecord> shown;
     private final Duration delay;
@@ -89,9 +81,6 @@ public final class Lifetimes {
         this.log = log;
         this.peers = peers;
         this.shown = shown;
-        for (Site site : Site.values()) {
-            buried.put(site, ConcurrentHashMap.newKeySet());
-        }
     }
 
     /** Whether the piece of a PIECE frame has expired at a site, as far as a state says. */
@@ -299,10 +288,20 @@ public final class Lifetimes {
 
     /** Proposes the expiry of what retention lets go. @return how many expired, at one site or both */
     int expireDue(long nowMicros, boolean clockTrusted, Stores stores) throws InterruptedException {
+        int count = 0;
+        // A piece that is not seen displaces none: without a silent catalog, retention keeps more.
+        var parts = Catalogs.piecesInParts(peers, RecordView.in(log.state()), 20_000);
+        while (parts.hasNext()) {
+            count += expireDue(parts.next(), nowMicros, clockTrusted, stores);
+        }
+        return count;
+    }
+
+    private int expireDue(
+            List<CatalogPiece> seen, long nowMicros, boolean clockTrusted, Stores stores)
+            throws InterruptedException {
         RecordView lookup = RecordView.in(log.state());
         Map<Optional<Site>, List<Command.Expiring>> due = new HashMap<>();
-        // A piece that is not seen displaces none: without a silent catalog, retention keeps more.
-        List<CatalogPiece> seen = Catalogs.pieces(peers, lookup).answered();
         ListedPieces.adopt(log, peers, seen);
         for (Ruled one : rule(lookup, seen, nowMicros, clockTrusted, stores)) {
             Set<Site> expires = one.verdict().expires();
@@ -618,76 +617,5 @@ public final class Lifetimes {
                 lookup.state().ending(hold.id()).map(e -> Moment.of(e.dueMicros())).orElse(null),
                 hold.who(),
                 hold.reason());
-    }
-
-    // ---------------------------------------------------------------- tombstones
-
-    /**
-     * Puts tombstones for those of these expiries that no site keeps into the active catalogs, and looks
-     * where they have come to. Call it only with expiries that no forced move can take back.
-     */
-    void bury(RecordView lookup, List<Expiry> expiries) {
-        tombstones(lookup, expiries, true);
-    }
-
-    /** Looks where the tombstones of these expiries have come to. */
-    public void look(RecordView lookup, List<Expiry> expiries) {
-        tombstones(lookup, expiries, false);
-    }
-
-    private void tombstones(RecordView lookup, List<Expiry> expiries, boolean write) {
-        Site active = lookup.state().epoch().site();
-        for (Site site : List.of(active, active.peer())) {
-            Set<UUID> there = java.util.Objects.requireNonNull(buried.get(site));
-            List<Expiry> left =
-                    expiries.stream()
-                            .filter(Expiry::isEverywhere)
-                            .filter(e -> !there.contains(e.piece()))
-                            .toList();
-            if (left.isEmpty()) {
-                continue;
-            }
-            for (Endpoint endpoint : Peers.at(lookup, lookup.catalogAddresses(), site)) {
-                try {
-                    bury(endpoint, left, write && site == active, there);
-                } catch (RemoteException e) {
-                    if (e instanceof RemoteException.Refused refused) {
-                        log.refusedBy("catalog " + endpoint, refused);
-                    }
-                    LOG.debug("No tombstones at {} yet: {}", endpoint, e.getMessage());
-                }
-            }
-        }
-    }
-
-    private void bury(Endpoint endpoint, List<Expiry> expiries, boolean write, Set<UUID> there)
-            throws RemoteException {
-        var catalog = peers.catalog(endpoint);
-        for (Expiry expiry : expiries) {
-            Optional<CatalogPiece> found = catalog.get(expiry.piece());
-            if (found.isEmpty()) {
-                continue;
-            }
-            if (found.get().forgotten().isEmpty() && write) {
-                var _ = catalog.forget(expiry.piece(), cut(expiry.reason()));
-                there.add(expiry.piece());
-            } else if (found.get().forgotten().isPresent()) {
-                there.add(expiry.piece());
-            }
-        }
-    }
-
-    private static String cut(String reason) {
-        return reason.substring(0, Math.min(reason.length(), MAX_REASON));
-    }
-
-    /** Whether the catalog of a site was seen to have a piece's tombstone. */
-    boolean isBuried(Site site, UUID piece) {
-        return java.util.Objects.requireNonNull(buried.get(site)).contains(piece);
-    }
-
-    /** Forgets what is over. */
-    void settled(List<UUID> pieces) {
-        buried.values().forEach(set -> pieces.forEach(set::remove));
     }
 }

@@ -1,5 +1,9 @@
 package io.holdfast.node.record;
 
+import org.jspecify.annotations.Nullable;
+import java.util.function.Function;
+import java.util.Iterator;
+import com.google.common.collect.AbstractIterator;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.catalog.CatalogPiece;
@@ -44,6 +48,50 @@ public record Catalogs<T>(List<T> found, Map<Endpoint, RemoteException> silent, 
     /** Every piece that the catalogs of the active site list. */
     public static Catalogs<CatalogPiece> pieces(Peers peers, RecordView record) {
         return ask(active(record), server -> peers.catalog(server).listAll(CatalogFilter.all()));
+    }
+
+    /**
+     * The same in parts, each with all pieces of some clients: ten thousand clients have more than a heap holds. A catalog that is
+     * silent once is not asked again. Where there is more than one part, the pieces of clients that are gone are in none.
+     *
+     * @param most the pieces with which a part is full
+     * @throws ApiException from the iterator, when no catalog answers
+     */
+    public static Iterator<List<CatalogPiece>> piecesInParts(
+            Peers peers, RecordView record, int most) {
+        Catalogs<Long> counts =
+                ask(active(record), server -> List.of(peers.catalog(server).status().pieces()));
+        if (counts.answered().stream().mapToLong(Long::longValue).sum() <= most) {
+            return List.of(pieces(peers, record).answered()).iterator();
+        }
+        return inParts(
+                active(record),
+                record.clients().stream().map(RecordView.Client::id).toList(),
+                client ->
+                        server ->
+                                peers.catalog(server).listAll(CatalogFilter.all().ofClient(client)),
+                most);
+    }
+
+    static <T> Iterator<List<T>> inParts(
+            List<Endpoint> servers,
+            List<UUID> clients,
+            Function<UUID, Question<T>> question,
+            int most) {
+        List<Endpoint> answering = new ArrayList<>(servers);
+        Iterator<UUID> left = clients.iterator();
+        return new AbstractIterator<>() {
+            @Override
+            protected @Nullable List<T> computeNext() {
+                List<T> part = new ArrayList<>();
+                while (part.size() < most && left.hasNext()) {
+                    Catalogs<T> asked = ask(answering, question.apply(left.next()));
+                    part.addAll(asked.answered());
+                    answering.removeAll(asked.silent().keySet());
+                }
+                return part.isEmpty() ? endOfData() : part;
+            }
+        };
     }
 
     /** One piece, also with a tombstone, from each catalog of the active site that has it. */

@@ -3,6 +3,9 @@ package io.holdfast.node.record;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.stream.Stream;
+import java.util.UUID;
+import java.util.ArrayList;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.standard.Endpoint;
@@ -34,6 +37,29 @@ class CatalogsTest {
         assertThat(ask(WELL).whole()).containsExactly("row");
         assertThatThrownBy(ask(WELL, SILENT)::whole)
                 .hasMessage("Catalog 10.0.0.1:9873 did not answer: refused");
+    }
+
+    @Test
+    void aPartHasAllPiecesOfItsClientsAndASilentCatalogIsAskedOnce() {
+        List<UUID> clients = Stream.generate(UUID::randomUUID).limit(5).toList();
+        List<Endpoint> asked = new ArrayList<>();
+        List<List<UUID>> parts = new ArrayList<>();
+        Catalogs.<UUID>inParts(
+                        List.of(SILENT, WELL),
+                        clients,
+                        client ->
+                                server -> {
+                                    asked.add(server);
+                                    if (server.equals(SILENT)) {
+                                        throw new RemoteException.Unknown("no answer", null);
+                                    }
+                                    return List.of(client, client);
+                                },
+                        3)
+                .forEachRemaining(parts::add);
+        assertThat(parts).extracting(List::size).containsExactly(4, 4, 2);
+        assertThat(parts.stream().flatMap(part -> part.stream().distinct())).isEqualTo(clients);
+        assertThat(asked).containsOnlyOnce(SILENT);
     }
 
     @Test
