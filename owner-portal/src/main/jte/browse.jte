@@ -8,6 +8,7 @@
 @template.page(stay = stay, title = "Restore " + system.name(), at = "data", content = @`
   <div class="narrow center stack">
     <div><a class="crumb" href="/">My data /</a><h1>What do you want back of ${system.name()}?</h1></div>
+    @template.missing(model)
     <form class="row bottom" action="${at}">@template.points(stay, model)<input type="hidden" name="path" value="${model.path()}"><button class="btn">Show</button></form>
     <form class="stack" method="post" action="${at}">@template.kit.csrf(stay)
       <input type="hidden" name="point" value="${model.point().piece().toString()}"><input type="hidden" name="path" value="${model.path()}">

@@ -1,5 +1,6 @@
 package io.holdfast.portal;
 
+import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.FindApi;
@@ -53,6 +54,7 @@ public class RestorePages {
             OwnerApi.Owned system,
             List<OwnerApi.Owned> others,
             List<PieceView> points,
+            List<CatalogApi.Silent> silent,
             PieceView point,
             String path,
             List<EntryView> entries,
@@ -178,10 +180,10 @@ public class RestorePages {
 
     private static Choice choice(Stay stay, UUID id) {
         OwnerApi.Owned system = stay.system(id);
+        CatalogApi.PieceList known =
+                stay.api().listPieces(new Requests.PieceFilter(id.toString(), POINTS));
         List<PieceView> points =
-                stay.api().pieces(new Requests.PieceFilter(id.toString(), POINTS)).stream()
-                        .filter(point -> !ClientPage.isGone(point))
-                        .toList();
+                known.pieces().stream().filter(point -> !ClientPage.isGone(point)).toList();
         String wanted = stay.field("point");
         // A version of a file may be older than all that are listed.
         PieceView point =
@@ -197,14 +199,17 @@ public class RestorePages {
                                 new ApiException(
                                         ApiException.Kind.NOT_FOUND,
                                         system.name()
-                                                + (wanted.isEmpty()
-                                                        ? " has no backup yet."
-                                                        : " has no such backup."),
+                                                + (!wanted.isEmpty()
+                                                        ? " has no such backup."
+                                                        : known.silent().isEmpty()
+                                                                ? " has no backup yet."
+                                                                : " has no backup that can be listed now: a part of the backup system does not answer."),
                                         "Go back to your data."));
         return new Choice(
                 system,
                 others(stay, system),
                 points,
+                known.silent(),
                 point,
                 stay.field("path"),
                 List.of(),
@@ -261,6 +266,7 @@ public class RestorePages {
                         c.system(),
                         c.others(),
                         c.points(),
+                        c.silent(),
                         c.point(),
                         c.path(),
                         entries,

@@ -1,5 +1,6 @@
 package io.holdfast.node.access;
 
+import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Caller;
@@ -83,7 +84,8 @@ final class OwnerRules {
             case "find" -> versions(argument(call, FindApi.Search.class));
             case "history" -> history(argument(call, HistoryApi.Period.class));
             case "verdicts" -> node.verdicts(client(argument(call, String.class)).id().toString());
-            case "pieces" -> pieces(argument(call, Requests.PieceFilter.class));
+            case "pieces" -> node.pieces(own(argument(call, Requests.PieceFilter.class)));
+            case "listPieces" -> listPieces(argument(call, Requests.PieceFilter.class));
             case "piece" -> piece(argument(call, UUID.class));
             case "ls" -> list(argument(call, Requests.Listing.class));
             case "job" -> job(argument(call, UUID.class));
@@ -170,13 +172,27 @@ final class OwnerRules {
                                 client(period.client()).id().toString(), period.days()));
     }
 
-    private List<PieceView> pieces(Requests.PieceFilter filter) {
-        return node.pieces(
-                new Requests.PieceFilter(
-                        client(filter.client()).id().toString(),
-                        Math.min(filter.limit(), MOST_PIECES),
-                        false,
-                        filter.until()));
+    private Requests.PieceFilter own(Requests.PieceFilter filter) {
+        return new Requests.PieceFilter(
+                client(filter.client()).id().toString(),
+                Math.min(filter.limit(), MOST_PIECES),
+                false,
+                filter.until());
+    }
+
+    /** An owner learns that the list may lack something, and nothing of the cluster's machines. */
+    private CatalogApi.PieceList listPieces(Requests.PieceFilter filter) {
+        CatalogApi.PieceList list = node.listPieces(own(filter));
+        return new CatalogApi.PieceList(
+                list.pieces(),
+                list.silent().isEmpty()
+                        ? List.of()
+                        : List.of(
+                                new CatalogApi.Silent(
+                                        "",
+                                        "",
+                                        null,
+                                        "A part of the backup system does not answer. Those that are listed can be restored.")));
     }
 
     private List<EntryView> list(Requests.Listing listing) {

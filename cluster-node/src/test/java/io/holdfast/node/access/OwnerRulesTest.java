@@ -3,6 +3,7 @@ package io.holdfast.node.access;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.node.api.CatalogApi;
 import io.holdfast.agent.proto.v1.Permit;
 import io.holdfast.agent.wire.Permits;
 import io.holdfast.node.api.ApiException;
@@ -58,6 +59,7 @@ class OwnerRulesTest {
                         client -> eve.find(new FindApi.Search("/x", true, client, null, 1)),
                         client -> eve.history(new HistoryApi.Period(client, 1)),
                         client -> eve.pieces(new Requests.PieceFilter(client, 1)),
+                        client -> eve.listPieces(new Requests.PieceFilter(client, 1)),
                         client ->
                                 eve.startBackup(new Requests.Backup(client, null, "full", null)))) {
             assertThat(
@@ -82,6 +84,14 @@ class OwnerRulesTest {
         assertThat(said(() -> bob.find(new FindApi.Search("x", false, null, null, 9))).kind())
                 .isEqualTo(ApiException.Kind.NOT_FOUND);
         assertThat(scene.reached).isEmpty();
+    }
+
+    @Test
+    void aSilentCatalogHidesNoBackupAndIsNotNamed() {
+        scene.fake.silentCatalog = true;
+        CatalogApi.PieceList list = bob.listPieces(new Requests.PieceFilter("www", 1));
+        assertThat(list.pieces()).hasSize(1);
+        assertThat(list.silent()).singleElement().asString().doesNotContain("far", "10.0.0.1");
     }
 
     private static ErrorView said(ThrowingCallable call) {
