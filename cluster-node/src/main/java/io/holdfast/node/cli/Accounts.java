@@ -1,5 +1,8 @@
 package io.holdfast.node.cli;
 
+import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
+import com.google.common.base.Suppliers;
 import io.holdfast.agent.FileAccess;
 import io.holdfast.agent.join.Token;
 import io.holdfast.agent.pki.CertificateAuthority;
@@ -51,7 +54,11 @@ final class Accounts {
     private static final Duration EARLY = Duration.ofMinutes(1);
 
     private final ClusterClient cluster;
-    private final PeopleApi.Accounts known;
+
+    /** Read only where all are needed: there may be ten thousand. */
+    private final Supplier<List<AccountView>> all;
+
+    private @Nullable String nodesKey;
     private final Instant now = InstantSource.system().instant().truncatedTo(ChronoUnit.SECONDS);
 
     /** An account with a new key, which is not sealed yet. */
@@ -59,7 +66,18 @@ final class Accounts {
 
     Accounts(ClusterClient cluster) {
         this.cluster = cluster;
-        this.known = cluster.read(api -> api.accounts());
+        this.all = Suppliers.memoize(() -> read(null));
+    }
+
+    private List<AccountView> read(@Nullable String name) {
+        PeopleApi.Accounts known = cluster.read(api -> api.accounts(name));
+        nodesKey = known.nodesKey();
+        return known.all();
+    }
+
+    /** The one of a name, if there is one. An older node answers with all. */
+    List<AccountView> called(String name) {
+        return read(name).stream().filter(a -> a.name().equals(name)).toList();
     }
 
     Instant now() {
@@ -67,15 +85,18 @@ final class Accounts {
     }
 
     PublicKey nodesKey() {
-        return Keys.publicKey(known.nodesKey());
+        if (nodesKey == null) {
+            var _ = all.get();
+        }
+        return Keys.publicKey(Objects.requireNonNull(nodesKey));
     }
 
     List<AccountView> users() {
-        return known.all().stream().filter(a -> a.way() != AccountView.Way.TOKEN).toList();
+        return all.get().stream().filter(a -> a.way() != AccountView.Way.TOKEN).toList();
     }
 
     List<AccountView> tokens() {
-        return known.all().stream().filter(a -> a.way() == AccountView.Way.TOKEN).toList();
+        return all.get().stream().filter(a -> a.way() == AccountView.Way.TOKEN).toList();
     }
 
     /** @param kind {@code user} or {@code token} */
@@ -98,8 +119,7 @@ final class Accounts {
                     "'" + name + "' will not do as a name.",
                     "Use up to 100 small letters, digits and . _ @ -");
         }
-        if (known.all().stream().anyMatch(a -> a.name().equals(name))
-                || OperatorCommand.recorded(cluster, name).isPresent()) {
+        if (!called(name).isEmpty() || OperatorCommand.recorded(cluster, name).isPresent()) {
             throw new Problem(
                     ExitCode.FAILED,
                     "An operator, a user or a token is called " + name + " already.",

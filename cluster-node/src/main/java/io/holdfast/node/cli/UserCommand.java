@@ -223,7 +223,13 @@ final class UserCommand {
             }
             Accounts accounts = new Accounts(cluster);
             wanted.ifPresent(rights -> OperatorCommand.noteEmptyScopes(cluster, rights, output));
-            AccountView old = Accounts.named(accounts.users(), "user", name);
+            AccountView old =
+                    Accounts.named(
+                            accounts.called(name).stream()
+                                    .filter(a -> a.way() != AccountView.Way.TOKEN)
+                                    .toList(),
+                            "user",
+                            name);
             CertificateAuthority opened = members.open(cluster.context().clusterDir());
             CertificateAuthority issuer =
                     opened.giving(

@@ -1,5 +1,7 @@
 package io.holdfast.node.rest;
 
+import org.jspecify.annotations.Nullable;
+import io.micronaut.http.annotation.QueryValue;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PeopleApi;
@@ -24,11 +26,11 @@ class PeopleController {
         this.api = api;
     }
 
-    /** Lists users and tokens. */
+    /** Lists users and tokens, or only the one of a name. */
     @Get("/accounts")
     @NodesToo("answers an operator with what the leader knows")
-    PeopleApi.Accounts accounts(HttpRequest<?> request) {
-        return Calls.as(request, api::accounts);
+    PeopleApi.Accounts accounts(HttpRequest<?> request, @QueryValue @Nullable String name) {
+        return Calls.as(request, () -> api.accounts(name));
     }
 
     /** Makes an account, or gives it another certificate or key. */

@@ -1,5 +1,6 @@
 package io.holdfast.node.service;
 
+import org.jspecify.annotations.Nullable;
 import io.holdfast.agent.join.Token;
 import io.holdfast.agent.pki.Keys;
 import io.holdfast.agent.tls.PeerIdentity;
@@ -8,7 +9,6 @@ import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Dates;
-import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PeopleApi;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.Account;
@@ -110,10 +110,15 @@ public final class PeopleService implements PeopleApi, Register {
     }
 
     @Override
-    public Accounts accounts() {
+    public Accounts accounts(@Nullable String name) {
         return serving.read(
-                NodeApi::accounts,
-                () -> new Accounts(everybody().stream().map(this::view).toList(), nodesKey));
+                leader -> leader.accounts(name),
+                () ->
+                        new Accounts(
+                                (name == null ? everybody().stream() : account(name).stream())
+                                        .map(this::view)
+                                        .toList(),
+                                nodesKey));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.holdfast.node.api;
 
+import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -36,9 +37,9 @@ public interface PeopleApi {
      */
     record UsedUp(UUID account, String marks) {}
 
-    /** All users and tokens. */
-    @Route("GET /accounts")
-    Accounts accounts();
+    /** All users and tokens, or only the one of a name, if there is one. */
+    @Route("GET /accounts?name")
+    Accounts accounts(@Nullable String name);
 
     /** Makes an account, or gives it another certificate, or another key. */
     @Route("POST /accounts")

@@ -37,7 +37,9 @@ public record AccessPage(
 
     static AccessPage of(Visit visit) {
         List<AccountView> accounts =
-                visit.recent("accounts", Duration.ofSeconds(1), NodeApi::accounts).value().all();
+                visit.recent("accounts", Duration.ofSeconds(1), api -> api.accounts(null))
+                        .value()
+                        .all();
 
         return new AccessPage(
                 accounts,
