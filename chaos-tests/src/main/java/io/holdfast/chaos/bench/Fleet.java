@@ -1,22 +1,18 @@
 package io.holdfast.chaos.bench;
 
-import io.holdfast.agent.AgentConfig;
-import io.holdfast.agent.AgentMain;
+import io.holdfast.chaos.cluster.ClusterProcesses;
 import io.holdfast.chaos.cluster.Programs;
 import io.holdfast.chaos.workload.TreeChanges;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 
 /**
- * Many clients in this process: each has a tiny tree of its own, and a real agent for each site, with its own keys, folder and loopback
- * address. A hundred share a network, seven owners share all, and each tenth is critical. For one thread.
+ * Many clients: each has a tiny tree of its own, and a real agent for each site, with its own keys, folder and loopback address. Up to a
+ * hundred share a network, and each tenth is critical. Of five owners, one has the first half of all clients. For one thread.
  */
 final class Fleet implements AutoCloseable {
     /** The most that have addresses. */
@@ -25,18 +21,49 @@ final class Fleet implements AutoCloseable {
     /** The group of the critical clients. */
     static final String CRITICAL = "critical";
 
+    static final int OWNERS = 5;
+
+    /** Of the files of one client, which {@link #lay} writes. */
+    static final int BYTES = 11_500;
+
+    /** Agents in one process: each keeps two files open. */
+    private static final int TOGETHER = 5_000;
+
     private final Path folder;
     private final int size;
-    private final List<AgentMain.Agent> agents = new ArrayList<>();
+    private final ClusterProcesses processes;
 
     /** @param folder has the folder {@code cluster} */
-    Fleet(Path folder, int size) {
+    Fleet(Path folder, int size) throws IOException {
         this.folder = folder;
         this.size = size;
+        this.processes = new ClusterProcesses(folder.resolve("logs"), () -> {});
     }
 
-    private static String name(int n) {
+    static String name(int n) {
         return String.format(Locale.ROOT, "host%05d", n);
+    }
+
+    static int number(String name) {
+        return Integer.parseInt(name.substring("host".length()));
+    }
+
+    static boolean isCritical(int n) {
+        return n % 10 == 9;
+    }
+
+    int network(int n) {
+        return n / together();
+    }
+
+    /** In one network. */
+    private int together() {
+        return Math.min(100, size / 10);
+    }
+
+    /** 0 is the large one. */
+    int owner(int n) {
+        return n < size / 2 ? 0 : 1 + n % (OWNERS - 1);
     }
 
     /** Writes the trees. @return the table for {@code client add --from} */
@@ -52,8 +79,8 @@ final class Fleet implements AutoCloseable {
                         500L + 900L * file,
                         5L * n + file);
             }
-            String host = n / 100 + "." + (n % 100 + 1) + ":3456";
-            boolean critical = n % 10 == 9;
+            String host = network(n) + "." + (n % together() + 1) + ":3456";
+            boolean critical = isCritical(n);
             table.append(
                             String.join(
                                     ",",
@@ -61,7 +88,7 @@ final class Fleet implements AutoCloseable {
                                     "127.71." + host,
                                     "127.72." + host,
                                     tree.toString(),
-                                    "owner" + n % 7,
+                                    "owner" + owner(n),
                                     Boolean.toString(critical),
                                     critical ? CRITICAL : ""))
                     .append('\n');
@@ -69,27 +96,49 @@ final class Fleet implements AutoCloseable {
         return Files.writeString(folder.resolve("hosts.csv"), table);
     }
 
-    /** Starts every client's agent of one site. */
-    void start(Site site) throws IOException {
+    /** Starts every client's agents, and waits until they listen. */
+    void start() throws IOException, BenchFailed, InterruptedException {
         Programs programs = new Programs(folder.resolve("cluster"));
-        for (int n = 0; n < size; n++) {
-            try {
-                agents.add(
-                        AgentMain.start(
-                                AgentConfig.load(
-                                        programs.agentConfig(name(n) + "-" + site.word()))));
-            } catch (AgentConfig.Invalid e) {
-                throw new IOException(e.getMessage(), e);
+        for (Site site : List.of(Site.LOCAL, Site.DR)) {
+            for (int from = 0; from < size; from += TOGETHER) {
+                List<String> command = programs.manyAgents(FleetAgents.class);
+                command.addAll(
+                        List.of(
+                                programs.cluster().toString(),
+                                site.word(),
+                                "" + from,
+                                "" + Math.min(size, from + TOGETHER)));
+                processes.start(site.word() + "-agents-" + from, command, folder);
+            }
+        }
+        for (String name : processes.names()) {
+            while (!Files.readString(processes.get(name).log()).contains(FleetAgents.READY)) {
+                if (!processes.isAlive(name)) {
+                    throw new BenchFailed(
+                            name
+                                    + " has ended: "
+                                    + String.join("\n", processes.tail(name, Ground.TAIL)));
+                }
+                Thread.sleep(500);
             }
         }
     }
 
-    /** Stops those that run; side by side, as each waits for its calls. */
+    private List<String> at(Site site) {
+        return processes.alive().stream().filter(name -> name.startsWith(site.word())).toList();
+    }
+
+    /** The processes of one site's agents. */
+    List<ProcessHandle> processes(Site site) {
+        return at(site).stream().map(name -> processes.get(name).process().toHandle()).toList();
+    }
+
+    void kill(Site site) throws IOException, InterruptedException {
+        processes.kill(at(site));
+    }
+
     @Override
     public void close() {
-        try (ExecutorService threads = Executors.newFixedThreadPool(32)) {
-            agents.forEach(agent -> threads.execute(agent::close));
-        }
-        agents.clear();
+        processes.close();
     }
 }

@@ -1,5 +1,11 @@
 package io.holdfast.chaos.bench;
 
+import java.util.stream.IntStream;
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
+import java.nio.charset.StandardCharsets;
+import java.lang.ProcessBuilder.Redirect;
+import io.holdfast.node.api.HistoryApi;
 import io.holdfast.chaos.cluster.Commands;
 import io.holdfast.chaos.cluster.Commands.CommandFailed;
 import io.holdfast.chaos.cluster.Programs;
@@ -25,9 +31,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -41,6 +44,10 @@ import picocli.CommandLine.Option;
 public final class FleetBench implements Callable<Integer> {
     private static final Duration STALLED = Duration.ofMinutes(3);
     private static final String NEVER = "0 0 29 2 *";
+    private static final int PER_NETWORK = 8;
+
+    /** The scheduled backups that the cluster has at work at a time. */
+    private static final int PLACES = 12;
 
     @Option(names = "--clients")
     private int clients = 300;
@@ -49,10 +56,19 @@ public final class FleetBench implements Callable<Integer> {
     @Option(names = "--window")
     private int window;
 
+    /** Whole nights before the one that is measured. */
+    @Option(names = "--nights-before")
+    private int nightsBefore;
+
+    /** Waits for a line on standard input once all agents listen. */
+    @Option(names = "--pause")
+    private boolean pause;
+
     @Option(names = "--json")
     private boolean json;
 
     private final List<Row> rows = new ArrayList<>();
+    private final List<String> figures = new ArrayList<>();
     private final long began = System.nanoTime();
 
     private FleetBench() {}
@@ -69,11 +85,16 @@ public final class FleetBench implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        if (clients < 20 || clients > Fleet.MOST || window < 0 || window > 1_440) {
+        if (clients < 20
+                || clients > Fleet.MOST
+                || window < 0
+                || window > 1_440
+                || nightsBefore < 0
+                || nightsBefore > 0 && window > 0) {
             tell(
                     "Expected 20 to "
                             + Fleet.MOST
-                            + " clients, and a window of at most a day; see --help.");
+                            + " clients, and either a window of at most a day or nights before; see --help.");
             return CommandLine.ExitCode.USAGE;
         }
         Training.prepare(this::tell);
@@ -97,7 +118,16 @@ public final class FleetBench implements Callable<Integer> {
                 clients
                         + " clients, "
                         + (window == 0 ? "all due at once" : "a window of " + window + " minutes"),
-                Map.of("clients", clients, "windowMinutes", window));
+                Map.of(
+                        "clients",
+                        clients,
+                        "windowMinutes",
+                        window,
+                        "nightsBefore",
+                        nightsBefore,
+                        "figures",
+                        figures));
+        figures.forEach(json ? System.err::println : System.out::println);
         return ok ? CommandLine.ExitCode.OK : 1;
     }
 
@@ -118,36 +148,84 @@ public final class FleetBench implements Callable<Integer> {
                 "keep-35-days",
                 "--device",
                 "backup-media");
+        Programs programs = new Programs(cluster.folder().resolve("cluster"));
+        ProcessHandle l1 = server(programs, "l1");
+        ProcessHandle d1 = server(programs, "d1");
+        NodeApi local = rest.api("l1");
+        NodeApi dr = rest.api("d1");
+        double empty = heapMegabytes(d1);
         tell("Enrolling " + clients + " clients");
         double enrolment = run(holdfast, "client", "add", "--from", hosts.toString());
+        figure(
+                "Enrolment: %.0f s, or %.0f ms a client, with a folder and a certificate for each of its two agents",
+                enrolment, enrolment * 1000 / clients);
+        double enrolled = heapMegabytes(d1);
         tell("Starting their agents");
-        fleet.start(Site.LOCAL);
+        fleet.start();
+        if (pause) {
+            tell("Ready; press Enter");
+            var _ = System.in.read();
+        }
+        for (int night = 0; night < nightsBefore; night++) {
+            Instant due = nextMinute();
+            plan(holdfast, "nightly", due);
+            plan(holdfast, Fleet.CRITICAL, due);
+            await(local, due, clients);
+        }
 
-        Instant due =
-                InstantSource.system().instant().plusSeconds(65).truncatedTo(ChronoUnit.MINUTES);
+        Instant due = nextMinute();
         plan(holdfast, "nightly", due);
         tell("Backups are due at " + due);
-        await(rest.api("l1"), clients / 2);
+        Thread.sleep(Math.max(0, due.toEpochMilli() - InstantSource.system().millis()));
+        StatusView before = local.status();
+        List<List<ProcessHandle>> workers =
+                List.of(List.of(l1), List.of(d1), fleet.processes(Site.LOCAL));
+        List<Duration> spent = workers.stream().map(FleetBench::processorTime).toList();
+        long half = await(local, due, clients / 2);
+        StatusView after = local.status();
+        figure(
+                "Before the loss, for each of %d backups: %.2f entries of the log; %.0f bytes in DR's store for %d of files; processor time in ms: %s at the leader, at DR's node, at the agent",
+                half,
+                (double) (after.appliedIndex() - before.appliedIndex()) / half,
+                (double) (bytesAtDr(after) - bytesAtDr(before)) / half,
+                Fleet.BYTES,
+                IntStream.range(0, workers.size())
+                        .mapToObj(i ->
+                                ""
+                                        + processorTime(workers.get(i))
+                                                        .minus(spent.get(i))
+                                                        .toMillis()
+                                                / half)
+                        .collect(Collectors.joining(", ")));
+        double peak = peakMegabytes(l1);
         // The next leader finds that the critical clients have missed this start: they are all due
         // when it begins.
         plan(holdfast, Fleet.CRITICAL, due);
         cluster.kill(cluster.nodes(Site.LOCAL));
+        fleet.kill(Site.LOCAL);
         tell("The local site is lost, with its agents");
-        fleet.close();
-        fleet.start(Site.DR);
         long lost = InstantSource.system().millis() * 1000;
         var _ = holdfast.failover();
-        NodeApi dr = rest.api("d1");
-        await(dr, clients);
+        figure(
+                "'failover': %.1f s; %d backups had not been proven at DR",
+                (InstantSource.system().millis() - lost / 1000) / 1e3,
+                dr.lossLedger().entries().size());
+        await(dr, due, clients);
+        while (!dr.jobs(new Requests.JobFilter(null, JobView.State.OPEN, 1)).isEmpty()) {
+            Thread.sleep(500); // those that are repeated
+        }
 
-        measure(dr, due, lost);
-        rows.add(answer("status", () -> run(holdfast, "status")));
-        rows.add(answer("client list", () -> run(holdfast, "client", "list")));
-        Programs programs = new Programs(cluster.folder().resolve("cluster"));
+        FleetJobs jobs =
+                new FleetJobs(dr.jobs(new Requests.JobFilter(null, null, 2 * clients)))
+                        .since(due.toEpochMilli() * 1000);
+        measure(fleet, jobs, due, lost);
+        rows.add(history(dr, (long) nightsBefore * clients + jobs.good().all().size()));
+        rows.add(answer(holdfast, "status"));
+        rows.add(answer(holdfast, "client", "list"));
         rows.add(
                 new Row(
-                        "the leader's memory, at its peak",
-                        peakMegabytes(programs.serverConfig("d1")),
+                        "a node's memory, at its peak",
+                        Math.max(peak, peakMegabytes(d1)),
                         1024,
                         "MB",
                         "",
@@ -160,12 +238,31 @@ public final class FleetBench implements Callable<Integer> {
                         "MB",
                         "",
                         List.of()));
-        tell(
-                String.format(
-                        Locale.ROOT,
-                        "Enrolment took %.1f s: %.0f ms a client, with two agents' folders each",
-                        enrolment,
-                        enrolment * 1000 / clients));
+        figure(
+                "The heap of DR's node after a collection: %.0f MB empty, %.0f MB with the clients, %.0f MB after the night",
+                empty, enrolled, heapMegabytes(d1));
+    }
+
+    private void figure(String form, Object... values) {
+        figures.add(String.format(Locale.ROOT, form, values));
+        tell(figures.getLast());
+    }
+
+    private static Instant nextMinute() {
+        return InstantSource.system().instant().plusSeconds(65).truncatedTo(ChronoUnit.MINUTES);
+    }
+
+    private static long bytesAtDr(StatusView status) {
+        return status.stores().stream()
+                .filter(store -> store.site().equals(Site.DR.word()))
+                .mapToLong(StatusView.Store::packBytes)
+                .sum();
+    }
+
+    private static Duration processorTime(List<ProcessHandle> processes) {
+        return processes.stream()
+                .map(one -> one.info().totalCpuDuration().orElseThrow())
+                .reduce(Duration.ZERO, Duration::plus);
     }
 
     private void plan(Commands holdfast, String schedule, Instant due) throws BenchFailed {
@@ -181,17 +278,24 @@ public final class FleetBench implements Callable<Integer> {
                 "--window",
                 window == 0 ? "" : at + "-" + at.plusMinutes(window),
                 "--per-network",
-                "8");
+                "" + PER_NETWORK);
     }
 
-    /** Until so many clients have a good backup at the site that is asked. */
-    private void await(NodeApi api, int wanted) throws BenchFailed, InterruptedException {
+    /** Until so many clients have a good backup since a moment, at the site that is asked. @return how many have */
+    private long await(NodeApi api, Instant since, int wanted)
+            throws BenchFailed, InterruptedException {
         long done = 0;
         long moved = System.nanoTime();
         long told = moved;
         while (done < wanted) {
-            Thread.sleep(Math.max(500, clients));
-            long now = api.clients().stream().filter(client -> client.lastBackup() != null).count();
+            Thread.sleep(Math.max(500, clients / 2));
+            long now =
+                    api.clients().stream()
+                            .filter(client ->
+                                    client.lastBackup() != null
+                                            && client.lastBackup().micros()
+                                                    >= since.toEpochMilli() * 1000)
+                            .count();
             moved = now == done ? moved : System.nanoTime();
             done = now;
             if (System.nanoTime() - moved > STALLED.toNanos()) {
@@ -209,22 +313,14 @@ public final class FleetBench implements Callable<Integer> {
                 tell(done + " of " + clients + " clients are backed up");
             }
         }
+        return done;
     }
 
-    /** From the times that the record has of the jobs. */
-    private void measure(NodeApi dr, Instant due, long lostMicros) {
-        List<JobView> jobs = dr.jobs(new Requests.JobFilter(null, null, 3 * clients));
-        Set<UUID> critical =
-                dr.status().clients().stream()
-                        .filter(c -> c.category().equals("critical"))
-                        .map(StatusView.ClientState::id)
-                        .collect(Collectors.toSet());
-        List<JobView> good = jobs.stream().filter(job -> job.state().succeeded()).toList();
-        List<JobView> atDr =
-                jobs.stream().filter(job -> job.started().micros() > lostMicros).toList();
+    private void measure(Fleet fleet, FleetJobs jobs, Instant due, long lostMicros) {
+        FleetJobs atDr = jobs.since(lostMicros);
         List<JobView> failed =
-                jobs.stream().filter(job -> job.state() == JobView.State.FAILED).toList();
-        double seconds = (last(good.stream()) - due.toEpochMilli() * 1000) / 1e6;
+                jobs.all().stream().filter(job -> job.state() == JobView.State.FAILED).toList();
+        double seconds = (jobs.good().lastEnd() - due.toEpochMilli() * 1000) / 1e6;
         rows.add(
                 new Row(
                         window == 0
@@ -242,63 +338,112 @@ public final class FleetBench implements Callable<Integer> {
                                         "%d clients in %.1f s; %d jobs, of which %d began at DR",
                                         clients,
                                         seconds,
-                                        jobs.size(),
-                                        atDr.size()))));
+                                        jobs.all().size(),
+                                        atDr.all().size()))));
+        FleetJobs critical = atDr.good().critical(true);
         rows.add(
                 new Row(
                         "from 'failover' until every critical client is done",
-                        (last(good.stream().filter(job -> critical.contains(job.client())))
-                                        - lostMicros)
-                                / 1e6,
+                        (critical.lastEnd() - lostMicros) / 1e6,
                         300,
                         "s",
-                        "",
-                        List.of(critical.size() + " clients")));
+                        critical.clients() == clients / 10 ? "" : "NOT ALL",
+                        List.of(
+                                critical.clients()
+                                        + " clients; "
+                                        + atDr.aheadOfCritical()
+                                        + " others began before the last of them")));
         rows.add(
                 new Row(
-                        "most jobs open at once after the failover",
-                        mostAtOnce(atDr),
+                        "most jobs open at once",
+                        jobs.since(lostMicros).mostAtOnce(_ -> 0),
                         32,
                         "jobs",
                         "",
-                        List.of("the limit is what a storage takes at once")));
-    }
-
-    private static long last(Stream<JobView> jobs) {
-        return jobs.mapToLong(FleetBench::end).max().orElse(0);
-    }
-
-    private static long end(JobView job) {
-        return job.ended() == null ? Long.MAX_VALUE : job.ended().micros();
-    }
-
-    private static int mostAtOnce(List<JobView> jobs) {
-        Map<Long, Integer> changes = new TreeMap<>();
-        for (JobView job : jobs) {
-            changes.merge(job.started().micros(), 1, Integer::sum);
-            changes.merge(end(job), -1, Integer::sum);
+                        List.of(
+                                "after the failover; the limit is what a storage takes at once, and "
+                                        + PLACES
+                                        + " have a place")));
+        rows.add(
+                new Row(
+                        "most jobs open at once in one network",
+                        jobs.mostAtOnce(fleet::network),
+                        PER_NETWORK,
+                        "jobs",
+                        "",
+                        List.of()));
+        if (window == 0) {
+            rows.add(
+                    new Row(
+                            "share of the owner of half of all clients",
+                            jobs.critical(false).shareOfLargeOwner(fleet, clients / 4),
+                            30,
+                            "%",
+                            "",
+                            List.of(
+                                    "in the first quarter of the night; an even one among "
+                                            + Fleet.OWNERS
+                                            + " owners is 20 %")));
         }
-        int open = 0;
-        int most = 0;
-        for (int change : changes.values()) {
-            open += change;
-            most = Math.max(most, open);
-        }
-        return most;
     }
 
-    private static Row answer(String command, Callable<Double> seconds) throws Exception {
-        List<Double> times = new ArrayList<>();
-        for (int i = 0; i < 5; i++) {
-            times.add(seconds.call() * 1000);
+    /** The history is written some seconds after the record. */
+    private Row history(NodeApi dr, long good) throws InterruptedException {
+        long counted = 0;
+        for (int tries = 0; tries < 12 && counted != good; tries++) {
+            Thread.sleep(5_000);
+            counted = dr.history(new HistoryApi.Period(null, 2)).total().good();
         }
         return new Row(
-                "'" + command + "', median of 5",
-                Percentile.of(times, 50),
+                "backups that the sums by day have wrong",
+                Math.abs(good - counted),
+                0.5,
+                "jobs",
+                "",
+                List.of(
+                        counted
+                                + " of "
+                                + good
+                                + " are counted; the record keeps the newest 20,000 jobs"));
+    }
+
+    /** As people run it. */
+    private static Row answer(Commands holdfast, String... words) throws Exception {
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                Path.of(System.getProperty("holdfast.home", ""), "holdfast")
+                                        .toAbsolutePath()
+                                        .toString()));
+        command.addAll(List.of(words));
+        command.addAll(List.of("--context", holdfast.context().toString()));
+        List<Double> whole = new ArrayList<>();
+        List<Double> warm = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            long from = System.nanoTime();
+            int exit =
+                    new ProcessBuilder(command)
+                            .redirectOutput(Redirect.DISCARD)
+                            .redirectError(Redirect.INHERIT)
+                            .start()
+                            .waitFor();
+            if (exit != ExitCode.DONE && exit != ExitCode.NEEDS) {
+                throw new BenchFailed(String.join(" ", command) + " has ended with " + exit);
+            }
+            whole.add((System.nanoTime() - from) / 1e6);
+            warm.add(run(holdfast, words) * 1000);
+        }
+        return new Row(
+                "'" + String.join(" ", words) + "', median of 5",
+                Percentile.of(whole, 50),
                 1000,
                 "ms",
                 "",
-                List.of("in this process: without the start of the command's JVM"));
+                List.of(
+                        String.format(
+                                Locale.ROOT,
+                                "the whole command; %.0f ms in a JVM that runs already",
+                                Percentile.of(warm, 50))));
     }
 
     /** Any command. @return the seconds that it took */
@@ -311,15 +456,34 @@ public final class FleetBench implements Callable<Integer> {
         return (System.nanoTime() - from) / 1e9;
     }
 
-    private static double peakMegabytes(Path config) {
-        long pid =
-                ProcessHandle.current()
-                        .children()
-                        .filter(child -> read(child.pid(), "cmdline").contains(config.toString()))
-                        .findFirst()
-                        .orElseThrow()
-                        .pid();
-        return read(pid, "status")
+    private static ProcessHandle server(Programs programs, String node) {
+        String config = programs.serverConfig(node).toString();
+        return ProcessHandle.current()
+                .children()
+                .filter(child -> read(child.pid(), "cmdline").contains(config))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** What is alive in it. */
+    private static double heapMegabytes(ProcessHandle node) throws IOException, BenchFailed {
+        Process jcmd =
+                new ProcessBuilder(
+                                Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
+                                "" + node.pid(),
+                                "GC.class_histogram")
+                        .redirectErrorStream(true)
+                        .start();
+        String said = new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        Matcher total = Pattern.compile("Total +\\d+ +(\\d+)").matcher(said);
+        if (!total.find()) {
+            throw new BenchFailed("jcmd does not tell the heap: " + said);
+        }
+        return Long.parseLong(total.group(1)) / 1e6;
+    }
+
+    private static double peakMegabytes(ProcessHandle node) {
+        return read(node.pid(), "status")
                         .lines()
                         .filter(line -> line.startsWith("VmHWM"))
                         .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))

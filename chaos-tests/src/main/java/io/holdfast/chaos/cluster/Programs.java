@@ -1,5 +1,8 @@
 package io.holdfast.chaos.cluster;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,6 +63,21 @@ public final class Programs {
             command.addAll(List.of("-cp", classPath, "io.holdfast.agent.AgentMain"));
         }
         command.addAll(List.of("--config", agentConfig(name).toString()));
+        return command;
+    }
+
+    /** The command line of a class of this JVM that runs thousands of agents: with an agent's options, but for the heap. */
+    public List<String> manyAgents(Class<?> main) {
+        List<String> command = begin(FastStart.Program.AGENT);
+        command.removeIf(option -> option.startsWith("-XX:AOTCache="));
+        command.addAll(
+                List.of(
+                        "-Xmx2g",
+                        "-cp",
+                        Stream.of(classPath.split(File.pathSeparator))
+                                .map(entry -> Path.of(entry).toAbsolutePath().toString())
+                                .collect(Collectors.joining(File.pathSeparator)),
+                        main.getName()));
         return command;
     }
 

@@ -1,0 +1,84 @@
+package io.holdfast.chaos.bench;
+
+import io.holdfast.node.api.JobView;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.Collectors;
+
+/** What the times of a {@link Fleet}'s jobs tell, as the record has them. Pure. */
+record FleetJobs(List<JobView> all) {
+    FleetJobs {
+        all = all.stream().sorted(Comparator.comparingLong(job -> job.started().micros())).toList();
+    }
+
+    FleetJobs since(long micros) {
+        return new FleetJobs(all.stream().filter(job -> job.started().micros() >= micros).toList());
+    }
+
+    FleetJobs good() {
+        return new FleetJobs(all.stream().filter(job -> job.state().succeeded()).toList());
+    }
+
+    FleetJobs critical(boolean wanted) {
+        return new FleetJobs(
+                all.stream().filter(job -> Fleet.isCritical(client(job)) == wanted).toList());
+    }
+
+    private static int client(JobView job) {
+        return Fleet.number(job.clientName());
+    }
+
+    long clients() {
+        return all.stream().map(JobView::client).distinct().count();
+    }
+
+    long lastEnd() {
+        return all.stream().mapToLong(FleetJobs::end).max().orElse(0);
+    }
+
+    private static long end(JobView job) {
+        return job.ended() == null ? Long.MAX_VALUE : job.ended().micros();
+    }
+
+    /** The most that were open at once among the clients that have the same {@code lane}. */
+    int mostAtOnce(IntUnaryOperator lane) {
+        return all.stream()
+                .collect(Collectors.groupingBy(job -> lane.applyAsInt(client(job))))
+                .values()
+                .stream()
+                .mapToInt(FleetJobs::mostAtOnce)
+                .max()
+                .orElse(0);
+    }
+
+    private static int mostAtOnce(List<JobView> jobs) {
+        Map<Long, Integer> changes = new TreeMap<>();
+        for (JobView job : jobs) {
+            changes.merge(job.started().micros(), 1, Integer::sum);
+            changes.merge(end(job), -1, Integer::sum);
+        }
+        int open = 0;
+        int most = 0;
+        for (int change : changes.values()) {
+            open += change;
+            most = Math.max(most, open);
+        }
+        return most;
+    }
+
+    /** How many others began before the last critical client did. */
+    int aheadOfCritical() {
+        List<JobView> critical = critical(true).all;
+        return critical.isEmpty() ? 0 : all.indexOf(critical.getLast()) + 1 - critical.size();
+    }
+
+    /** The share of the large owner in the first so many backups, in percent. */
+    double shareOfLargeOwner(Fleet fleet, int first) {
+        return 100.0
+                * all.stream().limit(first).filter(job -> fleet.owner(client(job)) == 0).count()
+                / first;
+    }
+}
