@@ -91,7 +91,8 @@ public final class OwnersCopies {
     public static boolean lends(ClusterState state, Resource client) {
         return Owners.resourceOf(state, client)
                 .map(owner ->
-                        PERMITTED.of(owner, _ -> Permits.clients(Permits.of(owner)))
+                        PERMITTED
+                                .of(owner, _ -> Permits.clients(Permits.of(owner)))
                                 .get(client.id()))
                 .filter(keys -> keys.containsAll(Permits.encoded(RecordedKey.all(client))))
                 .isPresent();

@@ -91,7 +91,10 @@ public record RecoveryPoint(
             if (jobs.isEmpty() || Moment.isToCome(jobs.getFirst().openedMicros(), nowMicros)) {
                 return new History(jobs, question, nowMicros);
             }
-            return READ.of(jobs, known -> known.question.equals(question), _ -> new History(jobs, question, nowMicros));
+            return READ.of(
+                    jobs,
+                    known -> known.question.equals(question),
+                    _ -> new History(jobs, question, nowMicros));
         }
 
         private History(List<JobRecord> jobs, Question question, long nowMicros) {

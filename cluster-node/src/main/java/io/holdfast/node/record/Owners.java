@@ -25,8 +25,10 @@ public final class Owners {
     private static final Memo<Resource, OwnerResource> READ = new Memo<>();
 
     private static final Memo<Resource, Boolean> ABLE = new Memo<>();
-    private static final Memo<List<VersionedResource>, Map<String, List<String>>> BY_PERSON = new Memo<>();
-    private static final Memo<List<VersionedResource>, Map<String, List<UUID>>> BY_OWNER = new Memo<>();
+    private static final Memo<List<VersionedResource>, Map<String, List<String>>> BY_PERSON =
+            new Memo<>();
+    private static final Memo<List<VersionedResource>, Map<String, List<UUID>>> BY_OWNER =
+            new Memo<>();
 
     private Owners() {}
 
@@ -96,8 +98,7 @@ public final class Owners {
     public static Optional<Resource> account(ClusterState state, String person) {
         return state.resource(Resource.Type.ACCOUNT, person)
                 .map(VersionedResource::resource)
-                .filter(account ->
-                        ABLE.of(account, _ -> Account.of(account).isOwner()));
+                .filter(account -> ABLE.of(account, _ -> Account.of(account).isOwner()));
     }
 
     /** Those of an owner's people who are users of the portal. */

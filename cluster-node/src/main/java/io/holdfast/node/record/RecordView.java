@@ -141,7 +141,8 @@ public final class RecordView {
     /** The client of a name or an id. */
     public Client client(String nameOrId) {
         return state.resource(Resource.Type.CLIENT, nameOrId)
-                .or(() -> uuid(nameOrId).flatMap(state::resource)).filter(r -> r.resource().type() == Resource.Type.CLIENT)
+                .or(() -> uuid(nameOrId).flatMap(state::resource))
+                .filter(r -> r.resource().type() == Resource.Type.CLIENT)
                 .map(RecordView::read)
                 .orElseThrow(() ->
                         new ApiException(
@@ -151,7 +152,8 @@ public final class RecordView {
     }
 
     public Optional<Client> client(UUID id) {
-        return state.resource(id).filter(r -> r.resource().type() == Resource.Type.CLIENT)
+        return state.resource(id)
+                .filter(r -> r.resource().type() == Resource.Type.CLIENT)
                 .map(RecordView::read);
     }
 
@@ -195,7 +197,7 @@ public final class RecordView {
     }
 
     private static Client read(VersionedResource client) {
-return new Client(client.resource().id(), client.asClient());
+        return new Client(client.resource().id(), client.asClient());
     }
 
     public GroupResource group(Client client) {

@@ -46,14 +46,28 @@ public final class OwnerFacts {
     @SuppressWarnings("ReferenceEquality") // a list that has changed is another one
     public static Stream<Fact> of(ClusterState state, Instant now) {
         List<List<VersionedResource>> lists = MADE_OF.stream().map(state::resources).toList();
-        return FOUND.of(state.resources(Resource.Type.CLIENT),
- before -> Duration.between(before.at(), now).abs().compareTo(KEPT) < 0 && IntStream.range(0, lists.size()).allMatch(i -> lists.get(i) == before.of().get(i)),
- _ -> new Found(lists, now, find(state, now))).facts().stream();
-}
+        return FOUND
+                .of(
+                        state.resources(Resource.Type.CLIENT),
+                        before ->
+                                Duration.between(before.at(), now).abs().compareTo(KEPT) < 0
+                                        && IntStream.range(0, lists.size())
+                                                .allMatch(i -> lists.get(i) == before.of().get(i)),
+                        _ -> new Found(lists, now, find(state, now)))
+                .facts()
+                .stream();
+    }
 
-private static List<Fact> find(ClusterState state, Instant now) {
-return Stream.of(Verdicts.facts(state, now), asking(state), declined(state), orphaned(state), portals(state, now)).flatMap(some -> some).toList();
-}
+    private static List<Fact> find(ClusterState state, Instant now) {
+        return Stream.of(
+                        Verdicts.facts(state, now),
+                        asking(state),
+                        declined(state),
+                        orphaned(state),
+                        portals(state, now))
+                .flatMap(some -> some)
+                .toList();
+    }
 
     private static Stream<RecordView.Client> inUse(ClusterState state, Stream<UUID> ids) {
         RecordView record = RecordView.in(state);

@@ -67,8 +67,7 @@ final class ResourceService {
         try {
             return type == null
                     ? views(state.resources())
-                    : VIEWS.of(
-                            state.resources(ResourceView.typeOf(type)), ResourceService::views);
+                    : VIEWS.of(state.resources(ResourceView.typeOf(type)), ResourceService::views);
         } catch (FormatException e) {
             throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
         }

@@ -26,7 +26,13 @@ public final class ClientFacts {
         if (lookup.isNarrowed()) {
             return ScheduledBackups.facts(lookup, now);
         }
-        return FOUND.of(lookup.state(), found -> Glance.isCurrent() && Duration.between(found.at(), now).abs().compareTo(KEPT) < 0,
- _ -> new Found(now, List.copyOf(ScheduledBackups.facts(lookup, now)))).facts();
+        return FOUND.of(
+                        lookup.state(),
+                        found ->
+                                Glance.isCurrent()
+                                        && Duration.between(found.at(), now).abs().compareTo(KEPT)
+                                                < 0,
+                        _ -> new Found(now, List.copyOf(ScheduledBackups.facts(lookup, now))))
+                .facts();
     }
 }

@@ -57,9 +57,14 @@ final class ResourceSection extends Section {
         private synchronized ResolveTable make(ResourceSection resources) {
             ResolveTable known = table;
             if (known == null) {
-                known = ResolveTable.of(
-resources.ofType(Resource.Type.REPLICATION).stream().map(row -> ReplicationResource.of(row.resource())).toList(),
-resources.ofType(Resource.Type.CLIENT).stream().map(VersionedResource::asClient).toList());
+                known =
+                        ResolveTable.of(
+                                resources.ofType(Resource.Type.REPLICATION).stream()
+                                        .map(row -> ReplicationResource.of(row.resource()))
+                                        .toList(),
+                                resources.ofType(Resource.Type.CLIENT).stream()
+                                        .map(VersionedResource::asClient)
+                                        .toList());
                 table = known;
             }
             return known;

@@ -17,6 +17,7 @@ public record VersionedResource(Resource resource, long version, long ruledMicro
     public VersionedResource(Resource resource, long version) {
         this(resource, version, 0);
     }
+
     private static final Memo<Resource, ClientResource> CLIENTS = new Memo<>();
 
     /** What a client's resource says. Each version is read once: its addresses and rules take long to check. */
