@@ -1,5 +1,12 @@
 package io.holdfast.chaos.bench;
 
+import java.util.stream.Gatherers;
+import java.util.HashMap;
+import java.util.Random;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.standard.Resource;
+import com.google.errorprone.annotations.FormatMethod;
 import java.util.stream.IntStream;
 import java.util.regex.Pattern;
 import java.util.regex.Matcher;
@@ -60,6 +67,10 @@ public final class FleetBench implements Callable<Integer> {
     @Option(names = "--nights-before")
     private int nightsBefore;
 
+    /** Further clients in the record, which have no agents and are never due. */
+    @Option(names = "--idle")
+    private int idle;
+
     /** Waits for a line on standard input once all agents listen. */
     @Option(names = "--pause")
     private boolean pause;
@@ -89,12 +100,14 @@ public final class FleetBench implements Callable<Integer> {
                 || clients > Fleet.MOST
                 || window < 0
                 || window > 1_440
+                || idle < 0
+                || idle > 100_000
                 || nightsBefore < 0
                 || nightsBefore > 0 && window > 0) {
             tell(
                     "Expected 20 to "
                             + Fleet.MOST
-                            + " clients, and either a window of at most a day or nights before; see --help.");
+                            + " clients, up to 100000 idle ones, and either a window of at most a day or nights before; see --help.");
             return CommandLine.ExitCode.USAGE;
         }
         Training.prepare(this::tell);
@@ -117,6 +130,7 @@ public final class FleetBench implements Callable<Integer> {
                 json,
                 clients
                         + " clients, "
+                        + (idle == 0 ? "" : "beside " + idle + " idle ones, ")
                         + (window == 0 ? "all due at once" : "a window of " + window + " minutes"),
                 Map.of(
                         "clients",
@@ -125,6 +139,8 @@ public final class FleetBench implements Callable<Integer> {
                         window,
                         "nightsBefore",
                         nightsBefore,
+                        "idle",
+                        idle,
                         "figures",
                         figures));
         figures.forEach(json ? System.err::println : System.out::println);
@@ -136,18 +152,7 @@ public final class FleetBench implements Callable<Integer> {
         Path hosts = fleet.lay();
         var _ = cluster.awaitWell(Site.LOCAL);
         run(holdfast, "schedule", "set", "nightly", "--cron", NEVER, "--yes");
-        run(holdfast, "schedule", "add", Fleet.CRITICAL, "--cron", NEVER);
-        run(
-                holdfast,
-                "group",
-                "add",
-                Fleet.CRITICAL,
-                "--schedule",
-                Fleet.CRITICAL,
-                "--policy",
-                "keep-35-days",
-                "--device",
-                "backup-media");
+        addGroup(holdfast, Fleet.CRITICAL);
         Programs programs = new Programs(cluster.folder().resolve("cluster"));
         ProcessHandle l1 = server(programs, "l1");
         ProcessHandle d1 = server(programs, "d1");
@@ -159,6 +164,7 @@ public final class FleetBench implements Callable<Integer> {
         figure(
                 "Enrolment: %.0f s, or %.0f ms a client, with a folder and a certificate for each of its two agents",
                 enrolment, enrolment * 1000 / clients);
+        addIdle(holdfast, local);
         double enrolled = heapMegabytes(d1);
         tell("Starting their agents");
         fleet.start();
@@ -243,6 +249,63 @@ public final class FleetBench implements Callable<Integer> {
                 empty, enrolled, heapMegabytes(d1));
     }
 
+    /** Copies of a real client, with its keys, at addresses where nobody listens. */
+    private void addIdle(Commands holdfast, NodeApi api) throws BenchFailed {
+        if (idle == 0) {
+            return;
+        }
+        tell("Adding " + idle + " idle clients");
+        addGroup(holdfast, "idle");
+        Resource real = api.resources(Resource.Type.CLIENT.word()).getFirst().toResource();
+        Random random = new Random(0);
+        IntStream.range(0, idle)
+                .mapToObj(n -> {
+                    String host = "." + n / 250 % 250 + "." + (n % 250 + 1) + ":3456";
+                    Map<String, String> info = new HashMap<>(real.info());
+                    info.putAll(
+                            Map.of(
+                                    "group",
+                                    "idle",
+                                    "address",
+                                    "127." + (80 + n / 62_500) + host,
+                                    "drAddress",
+                                    "127." + (90 + n / 62_500) + host));
+                    return ResourceView.of(
+                            new Resource(
+                                    Uuid7.of(InstantSource.system().millis(), random),
+                                    real.domain(),
+                                    real.category(),
+                                    "idle" + n,
+                                    real.type(),
+                                    info,
+                                    real.catalog(),
+                                    real.optional()),
+                            0);
+                })
+                .gather(Gatherers.windowFixed(50))
+                .gather(
+                        Gatherers.mapConcurrent(
+                                8, some -> api.change(new Requests.Changes(some, List.of()))))
+                .forEach(_ -> {});
+    }
+
+    /** With a schedule of its name, which is not due. */
+    private static void addGroup(Commands holdfast, String name) throws BenchFailed {
+        run(holdfast, "schedule", "add", name, "--cron", NEVER);
+        run(
+                holdfast,
+                "group",
+                "add",
+                name,
+                "--schedule",
+                name,
+                "--policy",
+                "keep-35-days",
+                "--device",
+                "backup-media");
+    }
+
+    @FormatMethod
     private void figure(String form, Object... values) {
         figures.add(String.format(Locale.ROOT, form, values));
         tell(figures.getLast());
