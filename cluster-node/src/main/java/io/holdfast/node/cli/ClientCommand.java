@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import java.util.Objects;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.chunk.ClientKeys;
@@ -539,6 +540,18 @@ final class ClientCommand {
             ClientView.@Nullable Rpo rpo,
             ClientView.@Nullable Rto rto,
             ClientView.@Nullable Quota quota) {
+        ClientView view() {
+            return new ClientView(
+                    client.id(),
+                    client.name(),
+                    lastBackup,
+                    nextBackup,
+                    idle,
+                    rpo,
+                    rto, quota,
+                    ClientView.Facts.of(ClientResource.of(client.toResource())));
+        }
+
         static Listed of(ResourceView client, Optional<ClientView> backups) {
             return new Listed(
                     client,
@@ -578,12 +591,24 @@ final class ClientCommand {
     static final class Listing extends ApiCommand {
         @Override
         int run(ClusterClient cluster, Output output) {
+            List<ClientView> all = cluster.read(api -> api.clients());
+            if (!output.isJson() && all.stream().allMatch(client -> client.facts() != null)) {
+                output.result(all, table(all));
+                return ExitCode.DONE;
+            }
             Map<UUID, ClientView> backups = new HashMap<>();
-            cluster.read(api -> api.clients()).forEach(c -> backups.put(c.id(), c));
+            all.forEach(c -> backups.put(c.id(), c));
             List<Listed> clients =
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
                             .map(r -> Listed.of(r, Optional.ofNullable(backups.get(r.id()))))
                             .toList();
+            output.result(
+                    clients,
+                    output.isJson() ? "" : table(clients.stream().map(Listed::view).toList()));
+            return ExitCode.DONE;
+        }
+
+        private static String table(List<ClientView> clients) {
             Text.Table table =
                     new Text.Table(
                             "CLIENT",
@@ -597,27 +622,24 @@ final class ClientCommand {
                             "DR ADDRESS",
                             "CATEGORY",
                             "OWNER");
-            for (Listed listed : clients) {
-                ClientResource client = ClientResource.of(listed.client().toResource());
+            for (ClientView listed : clients) {
+                ClientView.Facts client = Objects.requireNonNull(listed.facts());
                 table.row(
-                        client.name(),
+                        listed.name(),
                         listed.lastBackup() == null ? "never" : Text.time(listed.lastBackup()),
                         listed.nextBackup() == null ? "none" : Text.time(listed.nextBackup()),
                         listed.rpo() == null ? "-" : rpo(listed.rpo()),
                         listed.rto() == null ? "-" : rto(listed.rto()),
                         client.group(),
-                        client.retired() ? "retired" : String.join(", ", client.sources()),
-                        client.address().toString(),
-                        client.drAddress().map(Endpoint::toString).orElse("-"),
-                        listed.client().category(),
+                        client.sources(),
+                        client.address(),
+                        Objects.requireNonNullElse(client.drAddress(), "-"),
+                        client.critical() ? "critical" : "non-critical",
                         client.owner());
             }
-            output.result(
-                    clients,
-                    table.isEmpty()
-                            ? "No clients yet. Add one: holdfast client add --help"
-                            : table.toString());
-            return ExitCode.DONE;
+            return table.isEmpty()
+                    ? "No clients yet. Add one: holdfast client add --help"
+                    : table.toString();
         }
     }
 }

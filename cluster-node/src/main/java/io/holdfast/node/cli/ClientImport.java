@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import java.util.UUID;
 import io.holdfast.agent.pki.Pem;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.node.api.ApiException;
@@ -46,6 +47,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientImport {
     private static final int BATCH = 100;
+
+    /** Certificates that are asked for at a time: each is noted in the audit log, and waits for the disk. */
+    private static final int AT_ONCE = 8;
 
     /**
      * The options of the command.
@@ -222,6 +226,11 @@ final class ClientImport {
                 .newClient(client.id(), random);
     }
 
+    /** Most of the work, so on all processors. */
+    private Map<UUID, ClientKeys> keys(List<ResourceView> clients) {
+        return clients.parallelStream().collect(Collectors.toMap(ResourceView::id, this::keys));
+    }
+
     private Saved<?> write(List<ResourceView> clients, Optional<Inviting> inviting)
             throws IOException {
         Saved<?> saved = null;
@@ -260,9 +269,13 @@ final class ClientImport {
             throws IOException {
         List<ResourceView> writes = new ArrayList<>();
         List<JoinLine> lines = new ArrayList<>();
+        Map<UUID, ClientKeys> keys = keys(clients);
         for (ResourceView client : clients) {
             Inviting.Draft draft =
-                    inviting.draft(client, keys(client), List.of(Site.LOCAL, Site.DR));
+                    inviting.draft(
+                            client,
+                            Objects.requireNonNull(keys.get(client.id())),
+                            List.of(Site.LOCAL, Site.DR));
             writes.addAll(draft.writes());
             lines.addAll(draft.lines());
         }
@@ -285,12 +298,13 @@ final class ClientImport {
                         random);
         Instant now = InstantSource.system().instant();
         List<ClientEnrolment.Agents> all = new ArrayList<>();
+        Map<UUID, ClientKeys> keys = keys(clients);
         List<ResourceView> writes = new ArrayList<>();
         Saved<?> saved;
         try {
             for (ResourceView client : clients) {
                 all.add(enrolment.begin(client.id(), ClientResource.of(client.toResource())));
-                all.getLast().seal(keys(client));
+                all.getLast().seal(Objects.requireNonNull(keys.get(client.id())));
                 writes.add(ResourceView.of(all.getLast().recorded(client.toResource(), now), 0));
             }
             saved = cluster.write(api -> api.change(new Requests.Changes(writes, List.of())));
@@ -301,11 +315,18 @@ final class ClientImport {
             }
             throw e;
         }
+        List<CertificateApi.AgentToCertify> wanted =
+                all.stream().flatMap(agents -> agents.toCertify().stream()).toList();
+        List<String> chains =
+                cluster.poll(api ->
+                        wanted.stream()
+                                .gather(Gatherers.mapConcurrent(AT_ONCE, api::certifyAgent))
+                                .toList());
         for (ClientEnrolment.Agents agents : all) {
             agents.certify((id, site) ->
                     Pem.certificates(
-                            cluster.poll(api ->
-                                    api.certifyAgent(
+                            chains.get(
+                                    wanted.indexOf(
                                             new CertificateApi.AgentToCertify(id, site.word())))));
         }
         List<String> folders =

@@ -1,5 +1,7 @@
 package io.holdfast.node.cli;
 
+import java.util.stream.Collectors;
+import java.util.TreeMap;
 import io.holdfast.node.api.StatusView;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -21,6 +23,9 @@ import picocli.CommandLine.Command;
 final class StatusCommand extends ApiCommand {
     /** Of one kind, whose every line says much the same. */
     private static final int MOST = 10;
+
+    /** More are counted, and not listed: what matters would scroll away. */
+    private static final int MOST_CLIENTS = 50;
 
     @Override
     int run(ClusterClient cluster, Output output) {
@@ -154,6 +159,9 @@ final class StatusCommand extends ApiCommand {
         if (!catalogs.isEmpty()) {
             text.append('\n').append(catalogs);
         }
+        if (s.clients().size() > MOST_CLIENTS) {
+            return text.append('\n').append(counted(s.clients())).toString();
+        }
         Text.Table clients = new Text.Table("CLIENT", "CATEGORY", "STATE", "ADDRESS", "");
         for (StatusView.ClientState c : s.clients()) {
             clients.row(
@@ -167,6 +175,19 @@ final class StatusCommand extends ApiCommand {
             text.append('\n').append(clients);
         }
         return text.toString();
+    }
+
+    /** {@code 10,000 clients: 9,990 ACTIVE, 10 RETIRED}. */
+    private static String counted(List<StatusView.ClientState> clients) {
+        Map<String, Long> states = new TreeMap<>();
+        clients.forEach(client -> states.merge(client.state(), 1L, Long::sum));
+        return states.entrySet().stream()
+                .map(state -> Text.count(state.getValue()) + " " + state.getKey())
+                .collect(
+                        Collectors.joining(
+                                ", ",
+                                Text.count(clients.size()) + " clients: ",
+                                ". See: holdfast client list\n"));
     }
 
     private static boolean isDamaged(StatusView status, StatusView.Store store) {

@@ -1,5 +1,6 @@
 package io.holdfast.node.init;
 
+import io.holdfast.node.api.CertificateApi;
 import io.holdfast.agent.AgentConfig;
 import io.holdfast.agent.AgentKeys;
 import io.holdfast.agent.pki.CertificateAuthority;
@@ -131,6 +132,13 @@ public final class ClientEnrolment {
                                         .print());
             }
             return next;
+        }
+
+        /** What {@link #certify} is going to ask for. */
+        public List<CertificateApi.AgentToCertify> toCertify() {
+            return all.stream()
+                    .map(agent -> new CertificateApi.AgentToCertify(client, agent.site().word()))
+                    .toList();
         }
 
         /** Third step, once the record has the keys: writes the certificates. */

@@ -1,5 +1,7 @@
 package io.holdfast.node.api;
 
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.ClientResource;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param rpo how it stands to the RPO of its policy; absent without one
  * @param rto how it stands to the RTO of its policy; absent without one
  * @param quota how it stands to its quota; absent without one
+ * @param facts what a list shows of its resource; absent from an older node
  */
 public record ClientView(
         UUID id,
@@ -23,9 +26,14 @@ public record ClientView(
         @Nullable String idle,
         @Nullable Rpo rpo,
         @Nullable Rto rto,
-        @Nullable Quota quota) {
-    /**
-     * It may send no more within 30 days.
+        @Nullable Quota quota, @Nullable Facts facts) {
+/** One without facts. */
+public ClientView(UUID id, String name, @Nullable Moment lastBackup, @Nullable Moment nextBackup, @Nullable String idle, @Nullable Rpo rpo, @Nullable Rto rto, @Nullable Quota quota) {
+this(id, name, lastBackup, nextBackup, idle, rpo, rto, quota, null);
+}
+
+/**
+ * It may send no more within 30 days.
      *
      * @param bytes that it may send
      * @param sent by its backups that have ended
@@ -35,6 +43,31 @@ public record ClientView(
         /** For people: {@code 120 GB of 500 GB}. */
         public String words() {
             return Sizes.of(sent) + " of " + Sizes.of(bytes);
+}
+}
+
+    /**
+     * A tenth of its resource, which has its keys, too.
+     *
+     * @param sources with commas between them; {@code retired} for a client that is backed up no more
+     * @param drAddress absent when it has none
+     */
+    public record Facts(
+            String group,
+            String sources,
+            String address,
+            @Nullable String drAddress,
+            boolean critical,
+            String owner) {
+        /** Those of a client. */
+        public static Facts of(ClientResource client) {
+            return new Facts(
+                    client.group(),
+                    client.retired() ? "retired" : String.join(", ", client.sources()),
+                    client.address().toString(),
+                    client.drAddress().map(Endpoint::toString).orElse(null),
+                    client.critical(),
+                    client.owner());
         }
     }
 
