@@ -548,7 +548,8 @@ final class ClientCommand {
                     nextBackup,
                     idle,
                     rpo,
-                    rto, quota,
+                    rto,
+                    quota,
                     ClientView.Facts.of(ClientResource.of(client.toResource())));
         }
 

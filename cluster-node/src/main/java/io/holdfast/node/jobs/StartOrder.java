@@ -104,26 +104,28 @@ final class StartOrder {
                         .thenComparingLong(Backup::turnMicros)
                         .thenComparing(Backup::client);
         List<Backup> critical = waiting.stream().filter(Backup::critical).toList();
-        return first(critical, fair, Map.of()).or(() -> {
+        return first(critical, fair, Map.of())
+                .or(() -> {
                     Map<String, Integer> kept = new HashMap<>();
                     critical.forEach(b ->
                             b.lanes()
                                     .forEach(
                                             (lane, most) -> kept.merge(lane, most - 1, Math::min)));
                     return first(waiting, fair, kept);
-});
-}
+                });
+    }
 
-/** Lanes are looked at only for one that would go before the best so far: thousands may wait. */
-private Optional<Backup> first(List<Backup> among, Comparator<Backup> order, Map<String, Integer> kept) {
-Backup first = null;
-for (Backup backup : among) {
-if ((first == null || order.compare(backup, first) < 0) && fits(backup, kept)) {
-first = backup;
-}
-}
-return Optional.ofNullable(first);
-}
+    /** Lanes are looked at only for one that would go before the best so far: thousands may wait. */
+    private Optional<Backup> first(
+            List<Backup> among, Comparator<Backup> order, Map<String, Integer> kept) {
+        Backup first = null;
+        for (Backup backup : among) {
+            if ((first == null || order.compare(backup, first) < 0) && fits(backup, kept)) {
+                first = backup;
+            }
+        }
+        return Optional.ofNullable(first);
+    }
 
     /** @param kept lower limits of some lanes */
     private boolean fits(Backup backup, Map<String, Integer> kept) {

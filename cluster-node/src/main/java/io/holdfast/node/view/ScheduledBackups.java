@@ -315,7 +315,8 @@ public final class ScheduledBackups {
                 next.isPresent() ? null : idle,
                 point.map(p -> rpo(p, now)).orElse(null),
                 time.map(ScheduledBackups::rto).orElse(null),
-                quota(lookup, client, now).orElse(null), ClientView.Facts.of(client.view()));
+                quota(lookup, client, now).orElse(null),
+                ClientView.Facts.of(client.view()));
     }
 
     private static Optional<ClientView.Quota> quota(RecordView lookup, Client client, Instant now) {

@@ -26,14 +26,23 @@ public record ClientView(
         @Nullable String idle,
         @Nullable Rpo rpo,
         @Nullable Rto rto,
-        @Nullable Quota quota, @Nullable Facts facts) {
-/** One without facts. */
-public ClientView(UUID id, String name, @Nullable Moment lastBackup, @Nullable Moment nextBackup, @Nullable String idle, @Nullable Rpo rpo, @Nullable Rto rto, @Nullable Quota quota) {
-this(id, name, lastBackup, nextBackup, idle, rpo, rto, quota, null);
-}
+        @Nullable Quota quota,
+        @Nullable Facts facts) {
+    /** One without facts. */
+    public ClientView(
+            UUID id,
+            String name,
+            @Nullable Moment lastBackup,
+            @Nullable Moment nextBackup,
+            @Nullable String idle,
+            @Nullable Rpo rpo,
+            @Nullable Rto rto,
+            @Nullable Quota quota) {
+        this(id, name, lastBackup, nextBackup, idle, rpo, rto, quota, null);
+    }
 
-/**
- * It may send no more within 30 days.
+    /**
+     * It may send no more within 30 days.
      *
      * @param bytes that it may send
      * @param sent by its backups that have ended
@@ -43,8 +52,8 @@ this(id, name, lastBackup, nextBackup, idle, rpo, rto, quota, null);
         /** For people: {@code 120 GB of 500 GB}. */
         public String words() {
             return Sizes.of(sent) + " of " + Sizes.of(bytes);
-}
-}
+        }
+    }
 
     /**
      * A tenth of its resource, which has its keys, too.
