@@ -151,11 +151,12 @@ public final class Protector {
         byStorage.forEach((storage, asked) -> {
             try {
                 BitSet missing =
-                        peers.storage(storage).lacks(
-                                asked.getFirst().id(),
-                                asked.stream()
-                                        .map(job -> job.pieceHeader().orElseThrow())
-                                        .toList());
+                        peers.storage(storage)
+                                .lacks(
+                                        asked.getFirst().id(),
+                                        asked.stream()
+                                                .map(job -> job.pieceHeader().orElseThrow())
+                                                .toList());
                 IntStream.range(0, asked.size())
                         .filter(i -> !missing.get(i))
                         .forEach(i -> stored.add(asked.get(i)));

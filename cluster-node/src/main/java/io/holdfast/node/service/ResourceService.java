@@ -2,7 +2,6 @@ package io.holdfast.node.service;
 
 import io.holdfast.node.record.Pools;
 import io.holdfast.standard.DeviceResource;
-import com.google.common.collect.MapMaker;
 import io.holdfast.agent.Memo;
 import io.holdfast.agent.files.FileScanner;
 import io.holdfast.agent.push.Attested;

@@ -65,15 +65,15 @@ public interface Storage {
     }
 
     /** Which of some pieces it does not {@linkplain #holds hold}; bit i stands for {@code pieces.get(i)}. */
-default BitSet lacks(UUID operation, List<ChunkId> pieces) throws RemoteException {
-BitSet lacking = new BitSet();
-for (int i = 0; i < pieces.size(); i++) {
-lacking.set(i, !holds(operation, pieces.get(i)));
-}
-return lacking;
-}
+    default BitSet lacks(UUID operation, List<ChunkId> pieces) throws RemoteException {
+        BitSet lacking = new BitSet();
+        for (int i = 0; i < pieces.size(); i++) {
+            lacking.set(i, !holds(operation, pieces.get(i)));
+        }
+        return lacking;
+    }
 
-/** A data piece that was committed there, whole, by the id of its PIECE frame; empty when none was. */
+    /** A data piece that was committed there, whole, by the id of its PIECE frame; empty when none was. */
     Optional<StoredPiece> piece(ChunkId header) throws RemoteException;
 
     /** What it holds. */

@@ -158,16 +158,16 @@ public final class StorageClient implements Storage {
         return Wire.bits(reply.getKnown());
     }
 
-/** In one question. */
-@Override
-public BitSet lacks(UUID operation, List<ChunkId> pieces) throws RemoteException {
-StorageSession session = replicate(operation);
-try {
-return missing(session, pieces);
-} finally {
-closeSession(session);
-}
-}
+    /** In one question. */
+    @Override
+    public BitSet lacks(UUID operation, List<ChunkId> pieces) throws RemoteException {
+        StorageSession session = replicate(operation);
+        try {
+            return missing(session, pieces);
+        } finally {
+            closeSession(session);
+        }
+    }
 
     /**
      * Which of {@code ids} the storage lacks; bit i stands for {@code ids.get(i)}. What it has is
