@@ -27,6 +27,7 @@ import java.util.stream.Collectors;
 final class MariaDbRows extends Blocks {
     private static final int BLOCK = 1 << 16;
     private static final int LONGEST_WORD = 1000;
+    private static final int MOST_STATUS = 10;
     private static final String ROW = "row";
     private static final String TABLE_ENDS = "end";
     private static final String BEGUN = "begun";
@@ -143,6 +144,9 @@ final class MariaDbRows extends Blocks {
         Map<String, String> status = new HashMap<>();
         while (!status.containsKey(BEGUN)) {
             status.put(word(), word());
+            if (status.size() > MOST_STATUS) {
+                throw unasked();
+            }
         }
         String file = status.getOrDefault("Binlog_snapshot_file", "");
         return file.isEmpty()
@@ -242,11 +246,15 @@ final class MariaDbRows extends Blocks {
         StringBuilder word = new StringBuilder();
         for (int b = take(); b != '\t' && b != '\n'; b = take()) {
             if (word.length() == LONGEST_WORD) {
-                throw new JobFailed("The database's client program prints what was not asked for");
+                throw unasked();
             }
             word.append((char) b);
         }
         return word.toString();
+    }
+
+    private static JobFailed unasked() {
+        return new JobFailed("The database's client program prints what was not asked for");
     }
 
     private int take() throws IOException {
