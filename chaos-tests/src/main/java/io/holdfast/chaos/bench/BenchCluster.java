@@ -173,7 +173,7 @@ final class BenchCluster implements AutoCloseable {
         }
     }
 
-    private static void delete(Path folder) {
+    static void delete(Path folder) {
         try {
             new ProcessBuilder("rm", "-rf", "--one-file-system", folder.toString())
                     .redirectInput(new File("/dev/null"))

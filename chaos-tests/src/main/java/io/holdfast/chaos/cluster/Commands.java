@@ -1,5 +1,6 @@
 package io.holdfast.chaos.cluster;
 
+import java.util.stream.Collectors;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -239,6 +240,43 @@ public final class Commands {
     /** The Replication rows. */
     public List<ResourceView> replication() throws CommandFailed {
         return quiet(new TypeReference<>() {}, "replication", "list");
+    }
+
+    /** A storage node at the local site, with its folder. */
+    public void addStorageNode(String node, String host, Path passphraseFile) throws CommandFailed {
+        shown(
+                "node",
+                "add",
+                node,
+                "--role",
+                "storage",
+                "--host",
+                host,
+                "--folder",
+                "--passphrase-file",
+                passphraseFile.toString());
+    }
+
+    /** Who is to keep the backups of the device that {@code init} has made. */
+    public void setStorages(List<String> nodes) throws CommandFailed {
+        shown("device", "set", "backup-media", "--storages", String.join(",", nodes), "--yes");
+    }
+
+    /** A pool, as {@code storage pool} shows it. */
+    public record Pool(String state, List<Member> members) {
+        /** One of its storages. */
+        public record Member(String node, int partitions, long bytes) {}
+
+        /** Whether it has these members, and each of them its share. */
+        public boolean isSteadyWith(Set<String> nodes) {
+            return state.equals("steady")
+                    && members.stream().map(Member::node).collect(Collectors.toSet()).equals(nodes);
+        }
+    }
+
+    /** The pools of both sites. */
+    public List<Pool> pools() throws CommandFailed {
+        return quiet(new TypeReference<>() {}, "storage", "pool");
     }
 
     /** The storages, and what they lack. */

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * 1 create      certificates, MBR, resource DB; both sites start
  * 2 back up     full, changes, incremental
- * 3 protect     until every data piece is shown DR_PROTECTED
+ * 3 protect     until every data piece is shown DR_PROTECTED; a pool then loses a member
  * 4 lose        DR stands still; one more backup, UNPROTECTED; another one under way; SIGKILL
  * 5 fail over   RTO, loss ledger; with a witness nobody gives a command
  * 6 restore     onto the critical client's DR system; compare
@@ -66,6 +66,7 @@ final class Drill {
     private final Waits waits;
     private final DrillJobs jobs;
     private final DrillBucket bucket;
+    private final DrillPool pool;
     private final String passphrase = UUID.randomUUID().toString();
 
     // What is known from one step to the next.
@@ -105,6 +106,7 @@ final class Drill {
         this.bucket = bucket;
         this.waits = new Waits(processes, holdfast);
         this.jobs = new DrillJobs(workspace, holdfast, waits, screen, report);
+        this.pool = new DrillPool(topology, workspace, processes, launch, holdfast, screen, jobs);
     }
 
     /** All steps up to the table. */
@@ -112,6 +114,7 @@ final class Drill {
         create();
         backUp();
         protect();
+        pool.loseOne(Objects.requireNonNull(otherProtected), other(), passphrase);
         loseTheSite();
         failOver();
         restoreAtDr();
@@ -149,7 +152,8 @@ final class Drill {
         Path file = Files.writeString(workspace.resolve("passphrase.txt"), passphrase + "\n");
         holdfast.init(topology.profile(), file);
         Files.delete(file);
-        screen.fact("the passphrase file is deleted: nothing below can ask for it");
+        screen.fact(
+                "the passphrase file is deleted: no backup, failover or restore can ask for it");
         screen.command("export HOLDFAST_CONTEXT=" + holdfast.context());
         bucket.attach();
         screen.phase(
@@ -200,6 +204,7 @@ final class Drill {
                         + Units.plural(processes.alive().size(), "process")
                         + ": "
                         + String.join(" ", processes.alive()));
+        pool.create(passphrase);
         screen.end();
     }
 
@@ -218,14 +223,10 @@ final class Drill {
     }
 
     private List<String> allServers() {
-        return topology.servers();
+        return pool.and(topology.servers());
     }
 
     /** The first node keeps its site's storage. */
-    private String firstLocal() {
-        return topology.local().getFirst();
-    }
-
     private String firstDr() {
         return topology.dr().getFirst();
     }
@@ -346,7 +347,7 @@ final class Drill {
                         + Units.seconds(status.rpoSeconds()));
         JobView unfinished = startUnfinished();
         screen.phase("SIGKILL for every local process");
-        List<String> local = topology.localProcesses();
+        List<String> local = pool.and(topology.localProcesses());
         screen.command("kill -KILL " + pids(local));
         killedNanos = System.nanoTime();
         processes.kill(local);
@@ -498,7 +499,7 @@ final class Drill {
         screen.step(8, "Local comes back, is fenced, catches up, and takes over again");
         screen.phase("compare the two stores' pack indexes");
         StoreDifference difference =
-                StoreDifference.between(launch.store(firstLocal()), launch.store(firstDr()));
+                StoreDifference.between(pool.stores(), launch.store(firstDr()));
         screen.fact(
                 "local lacks "
                         + Units.bytes(difference.missingAtFirst())
@@ -506,7 +507,7 @@ final class Drill {
                         + Units.bytes(difference.missingAtSecond())
                         + " of local's");
         screen.phase("start the local site as new processes");
-        for (String node : topology.local()) {
+        for (String node : pool.and(topology.local())) {
             screen.command(launch.server(node));
         }
         for (String agent : List.of(Topology.CRITICAL_AGENT, Topology.OTHER_AGENT)) {
@@ -588,8 +589,7 @@ final class Drill {
                             + difference.missingAtFirst()
                             + " were missing");
         }
-        StoreDifference after =
-                StoreDifference.between(launch.store(firstLocal()), launch.store(firstDr()));
+        StoreDifference after = StoreDifference.between(pool.stores(), launch.store(firstDr()));
         if (after.missingAtFirst() > 0) {
             throw new DrillFailed(
                     "local is said to have caught up and still lacks "

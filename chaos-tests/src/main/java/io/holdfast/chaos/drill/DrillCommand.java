@@ -85,6 +85,13 @@ final class DrillCommand implements Callable<Integer> {
                             + " which only a checkout has.")
     String drStorage = "disk";
 
+    @Option(
+            names = "--storages",
+            paramLabel = "N",
+            description =
+                    "A pool of so many storages at the local site: one is killed in the middle of a backup, and a new one is added. Default: 1, no pool.")
+    int storages = 1;
+
     /** The nodes whose stores are in a bucket: the first of a site has its storage. */
     private List<String> inBucket(Topology topology) {
         List<String> nodes = new ArrayList<>();
@@ -112,7 +119,11 @@ final class DrillCommand implements Callable<Integer> {
         Topology topology;
         Path source;
         try {
-            topology = Topology.of(profile);
+            topology = Topology.of(profile).withStorages(storages);
+            if (storages > 1 && isS3(localStorage)) {
+                throw new IllegalArgumentException(
+                        "A pool keeps nothing in a bucket: leave out --storages or --local-storage.");
+            }
             source = source(directory, home());
             if (!inBucket(topology).isEmpty() && Files.notExists(DrillBucket.server(home()))) {
                 throw new IllegalArgumentException(

@@ -1,5 +1,6 @@
 package io.holdfast.chaos.drill;
 
+import java.util.ArrayList;
 import io.holdfast.chunk.ChunkStore.Tailed;
 import io.holdfast.chunk.DeltaPlan;
 import io.holdfast.chunk.folder.FolderChunkStore;
@@ -17,7 +18,15 @@ import java.util.List;
 record StoreDifference(long missingAtFirst, long missingAtSecond) {
     /** Compares two stores; their folders are read only, and their processes may run or not. */
     static StoreDifference between(Path first, Path second) throws IOException {
-        List<Tailed> ofFirst = FolderChunkStore.readInventory(first);
+        return between(List.of(first), second);
+    }
+
+    /** The same, where the first one is a pool. */
+    static StoreDifference between(List<Path> first, Path second) throws IOException {
+        List<Tailed> ofFirst = new ArrayList<>();
+        for (Path member : first) {
+            ofFirst.addAll(FolderChunkStore.readInventory(member));
+        }
         List<Tailed> ofSecond = FolderChunkStore.readInventory(second);
         return new StoreDifference(
                 DeltaPlan.of(ofSecond, ofFirst).bytes(), DeltaPlan.of(ofFirst, ofSecond).bytes());

@@ -13,8 +13,12 @@ import java.util.List;
  * @param local servers of the local site, the one that is asked first
  * @param dr servers of the DR site
  * @param witness the witness at a third place; empty in P2
+ * @param storages of the local site: more than one are a pool
  */
-record Topology(String profile, List<String> local, List<String> dr, List<String> witness) {
+record Topology(
+        String profile, List<String> local, List<String> dr, List<String> witness, int storages) {
+    private static final int MOST_STORAGES = 8;
+
     private static final List<String> LOCAL_HOSTS =
             List.of("127.10.11.44", "127.10.11.46", "127.10.11.47");
     private static final List<String> DR_HOSTS = List.of("127.50.4.4", "127.50.4.5", "127.50.4.6");
@@ -64,6 +68,28 @@ record Topology(String profile, List<String> local, List<String> dr, List<String
         };
     }
 
+    private Topology(String profile, List<String> local, List<String> dr, List<String> witness) {
+        this(profile, local, dr, witness, 1);
+    }
+
+    /** @throws IllegalArgumentException for too few or too many */
+    Topology withStorages(int count) {
+        if (count < 1 || count > MOST_STORAGES) {
+            throw new IllegalArgumentException(
+                    "A drill has 1 to " + MOST_STORAGES + " storages, not " + count + ".");
+        }
+        return new Topology(profile, local, dr, witness, count);
+    }
+
+    /** The name of the first storage node, or the second. */
+    static String storageNode(int n) {
+        return "l" + (LOCAL_HOSTS.size() + n);
+    }
+
+    static String storageHost(int n) {
+        return "127.10.11." + (50 + n);
+    }
+
     /** Whether a witness lets DR take over by itself. */
     boolean isAutomatic() {
         return !witness.isEmpty();
@@ -86,6 +112,9 @@ record Topology(String profile, List<String> local, List<String> dr, List<String
         List<String> hosts = new ArrayList<>(LOCAL_HOSTS.subList(0, local.size()));
         hosts.addAll(DR_HOSTS.subList(0, dr.size()));
         hosts.addAll(WITNESS_HOSTS.subList(0, witness.size()));
+        for (int n = 1; storages > 1 && n <= storages; n++) {
+            hosts.add(storageHost(n));
+        }
         for (String host : hosts) {
             for (int port : SERVER_PORTS) {
                 probe(host, port, taken);
