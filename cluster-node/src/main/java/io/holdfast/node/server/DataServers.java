@@ -157,6 +157,7 @@ final class DataServers {
                                 new PoolService(
                                         store,
                                         member.leveller(),
+                                        member.grid()::census,
                                         new ContextCheck(cluster, guard, alarms)),
                                 PoolService.ROLES)
                         .start());

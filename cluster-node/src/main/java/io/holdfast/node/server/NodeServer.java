@@ -1,7 +1,6 @@
 package io.holdfast.node.server;
 
 import io.holdfast.node.stores.PoolKeeper;
-import io.holdfast.standard.PoolMap;
 import io.holdfast.agent.AlarmKeeper;
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.epoch.EpochGuard;
@@ -363,8 +362,7 @@ final class NodeServer implements AutoCloseable {
                         config.collection().undelete(),
                         clock);
         services.collects(garbage::round);
-        services.keepsPools(
-                new PoolKeeper(log, PoolMap.RENDEZVOUS, PoolKeeper.asking(peers))::round);
+        services.keepsPools(PoolKeeper.byGrid(log, peers)::round);
         SiteOperations operations =
                 new SiteOperations(
                         config.node(),

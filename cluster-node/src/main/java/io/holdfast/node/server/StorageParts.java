@@ -110,6 +110,7 @@ final class StorageParts {
                                 identity,
                                 guard::max,
                                 shipping.other(),
+                                config.data().resolve("grid"),
                                 alarms,
                                 clock));
         begin = tempo -> shipping.alongside(() -> pooled.follow(tempo));

@@ -1,6 +1,7 @@
 package io.holdfast.node.stores;
 
-import io.holdfast.agent.storage.Answers;
+import java.io.UncheckedIOException;
+import io.holdfast.agent.grid.Grids;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
@@ -43,16 +44,21 @@ public final class PoolKeeper {
         this.census = census;
     }
 
-    /** A census that asks each member by itself. */
-    public static Census asking(Peers peers) {
-        return pool ->
-                Answers.of(
-                                pool.goal().nodes(),
-                                Answers.PROMPT,
-                                node ->
-                                        peers.member(pool.member(node).orElseThrow().endpoint())
-                                                .standing())
-                        .given();
+    /** With Ignite's affinity function, which is loaded when a pool first changes, and the members' grid. */
+    public static PoolKeeper byGrid(ClusterLog log, Peers peers) {
+        return new PoolKeeper(
+                log,
+                PoolKeeper::place,
+                // No step is taken unless all of them answer, so any one can be asked.
+                pool -> peers.member(pool.goal().members().getFirst().endpoint()).census());
+    }
+
+    private static List<Integer> place(List<String> nodes) {
+        try {
+            return Grids.load().placer().owners(nodes);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     public void round() {

@@ -1,5 +1,8 @@
 package io.holdfast.node.stores;
 
+import io.holdfast.replication.pool.PoolGrid;
+import java.nio.file.Path;
+import io.holdfast.agent.grid.Grids;
 import io.grpc.Channel;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.proto.v1.RequestContext;
@@ -54,6 +57,7 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
     private final ChannelCache channels;
     private final InstantSource clock;
     private final Leveller leveller;
+    private final PoolGrid grid;
     private volatile IntSupplier writers = () -> 0;
     private volatile Seat seat = new Seat(List.of(), Optional.empty());
     private volatile Over over =
@@ -69,6 +73,7 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
      * @param own where the store is served
      * @param tls of role storage
      * @param far the other site's store or pool
+     * @param work a folder for the grid
      */
     public PoolMember(
             FolderChunkStore store,
@@ -78,6 +83,7 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
             TlsMaterial tls,
             Supplier<Epoch> epoch,
             Mender.Other far,
+            Path work,
             Alarms alarms,
             InstantSource clock) {
         this.own = own;
@@ -95,11 +101,20 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
                         far,
                         () -> writers.getAsInt(),
                         clock);
+        this.grid =
+                new PoolGrid(
+                        tls.identity().id(),
+                        leveller::standing,
+                        (hosts, answers) -> Grids.load().start(tls, hosts, work, answers, alarms));
         store.poolWith(leveller);
     }
 
     private Channel channel(PoolMap.Member member) {
         return channels.channel(member.endpoint(), PeerIdentity.STORAGE, member.node());
+    }
+
+    public PoolGrid grid() {
+        return grid;
     }
 
     public Leveller leveller() {
@@ -112,9 +127,10 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
         writers = storage::writers;
     }
 
-    /** Begins to level, if the record has a pool for it by now. Does not block. */
+    /** Begins to level, if the record has a pool for it by now; has a grid while that changes. */
     public void follow(Tempo tempo) {
         leveller.follow(() -> tempo.isCalm() ? CALM : BUSY);
+        grid.follow(pool());
     }
 
     /** The same, with what keeps the pool's members from sweeping. */
@@ -182,6 +198,7 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
 
     @Override
     public void close() {
+        grid.close();
         leveller.close();
         channels.close();
     }

@@ -78,7 +78,7 @@ import java.util.function.Supplier;
  * <tr><td>CommitPiece</td><td>owner of the session</td><td>refused</td></tr>
  * <tr><td>Inventory</td><td>node, storage, operator</td><td>served</td></tr>
  * <tr><td>StoreStatus</td><td>node, storage, operator</td><td>served</td></tr>
- * <tr><td>Piece</td><td>node</td><td>served</td></tr>
+ * <tr><td>Piece</td><td>node, storage</td><td>served</td></tr>
  * <tr><td>ProveShare</td><td>storage of the same pool</td><td>served; refused when it is to keep</td></tr>
  * </table>
  *
@@ -94,7 +94,6 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                     PeerIdentity.STORAGE,
                     PeerIdentity.OPERATOR);
 
-    private static final Set<String> NODES = Set.of(PeerIdentity.NODE);
     private static final Set<String> AGENTS = Set.of(PeerIdentity.AGENT);
     private static final Set<String> STORAGES = Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE);
     private static final Set<String> LISTERS =
@@ -578,7 +577,8 @@ public final class StorageService implements BindableService, JobSessions, AutoC
 
     private PieceReply piece(PieceRequest request) throws IOException {
         check.acceptStale(request.getContext());
-        PeerIdentity.currentIn(NODES, "a piece by its id");
+        PeerIdentity.currentIn(
+                Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE), "a piece by its id");
         ChunkId id = Wire.chunkId(request.getHeader());
         if (!store.holds(id)) {
             throw new StoreException.Missing("No data piece " + id + " was committed here");

@@ -10,12 +10,9 @@ import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.gc.FrameSet;
 import io.holdfast.chunk.gc.Waiting;
 import io.holdfast.chunk.ClientView;
-import io.holdfast.replication.ship.OtherStore;
-import io.holdfast.replication.ship.ShipOptions;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -95,18 +92,12 @@ final class Fetching implements AutoCloseable {
             }
         }
         List<byte[]> headers = new ArrayList<>();
-        if (!absent.isEmpty()) {
-            Set<ChunkId> asked = new HashSet<>(absent);
-            new OtherStore(from.storage(), ShipOptions.DEFAULT)
-                    .read(
-                            absent,
-                            frame -> {
-                                if (asked.remove(Frame.id(frame))
-                                        && wanted.test(PieceHeader.parse(frame))) {
-                                    headers.add(frame);
-                                    roots.add(Frame.id(frame));
-                                }
-                            });
+        for (ChunkId piece : absent) {
+            Optional<PieceHeader> header = from.piece(piece).filter(wanted);
+            if (header.isPresent() && header.get().id().equals(piece)) {
+                headers.add(header.get().frame());
+                roots.add(piece);
+            }
         }
         if (roots.isEmpty()) {
             return;

@@ -1,5 +1,6 @@
 package io.holdfast.replication.pool;
 
+import java.util.function.LongSupplier;
 import io.grpc.Context;
 import io.holdfast.agent.piece.Pace;
 import io.holdfast.agent.storage.Answers;
@@ -68,7 +69,7 @@ public final class Leveller implements Pooling, AutoCloseable {
     private final PoolRecord record;
     private final Function<PoolMap.Member, MemberClient> dial;
     private final Mender.Other far;
-    private final Sources near = new Sources(this::others);
+    private final Sources near;
     private final IntSupplier writers;
     private final InstantSource clock;
     private final Context.CancellableContext calls = Context.ROOT.withCancellation();
@@ -129,6 +130,19 @@ public final class Leveller implements Pooling, AutoCloseable {
             Mender.Other far,
             IntSupplier writers,
             InstantSource clock) {
+        this(self, store, record, dial, far, writers, clock, System::nanoTime);
+    }
+
+    Leveller(
+            String self,
+            CollectedStore store,
+            PoolRecord record,
+            Function<PoolMap.Member, MemberClient> dial,
+            Mender.Other far,
+            IntSupplier writers,
+            InstantSource clock,
+            LongSupplier nanos) {
+        this.near = new Sources(this::others, nanos);
         this.self = self;
         this.store = store;
         this.record = record;

@@ -1,5 +1,12 @@
 package io.holdfast.replication.pool;
 
+import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.storage.StoredPiece;
+import io.holdfast.chunk.PieceHeader;
+import java.util.Optional;
+import io.holdfast.agent.proto.v1.CensusRequest;
+import java.util.stream.Collectors;
+import java.util.Map;
 import io.grpc.Channel;
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
@@ -65,9 +72,38 @@ public final class MemberClient {
         return new StorageClient(channel, contexts, StorageClient.Options.DEFAULT);
     }
 
+    /** A PIECE frame that it can read. Pins nothing: else what has expired would stay there for as long as anybody lacks it. */
+    Optional<PieceHeader> piece(ChunkId id) throws RemoteException {
+        try {
+            return storage().piece(id).map(StoredPiece::header);
+        } catch (RemoteException.Refused e) {
+            if (e.code() != ErrorDetail.Code.CORRUPT) {
+                throw e;
+            }
+            return Optional.empty();
+        }
+    }
+
     /** How far it is. */
     public PoolStanding standing() throws RemoteException {
         return page(LogPosition.START, 0).standing();
+    }
+
+    /** How far all members are that it can ask, by node. */
+    public Map<String, PoolStanding> census() throws RemoteException {
+        try {
+            return PoolGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(Answers.PROMPT.toMillis(), TimeUnit.MILLISECONDS)
+                    .census(CensusRequest.newBuilder().setContext(contexts.get()).build())
+                    .getMembersMap()
+                    .entrySet()
+                    .stream()
+                    .collect(
+                            Collectors.toMap(
+                                    Map.Entry::getKey, one -> PoolGrid.standing(one.getValue())));
+        } catch (StatusRuntimeException e) {
+            throw Errors.of(e);
+        }
     }
 
     Page page(LogPosition from, int pieces) throws RemoteException {
@@ -84,12 +120,7 @@ public final class MemberClient {
                                             .build());
             return new Page(
                     Wire.uuid(reply.getStoreIncarnation(), "store incarnation"),
-                    new PoolStanding(
-                            reply.getPool(),
-                            reply.getLevel(),
-                            reply.getDrained(),
-                            reply.getHurt(),
-                            reply.getWriters()),
+                    PoolGrid.standing(reply),
                     Wire.chunkIds(reply.getPieces(), pieces),
                     Wire.bits(reply.getWhole()),
                     new LogPosition(reply.getAfterPack(), reply.getAfterOffset()));

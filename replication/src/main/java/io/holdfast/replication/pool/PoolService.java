@@ -1,5 +1,9 @@
 package io.holdfast.replication.pool;
 
+import io.holdfast.agent.proto.v1.CensusReply;
+import io.holdfast.agent.proto.v1.CensusRequest;
+import java.util.function.Supplier;
+import java.util.Map;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -42,13 +46,19 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
 
     private final ChunkStore store;
     private final Leveller leveller;
+    private final Supplier<Map<String, PoolStanding>> census;
     private final ContextCheck check;
 
     /** One for each other member's rounds, and one for its mark. */
     private final Semaphore walks = new Semaphore(2 * PoolMap.MAX_MEMBERS);
 
     /** Serves what stays the caller's. */
-    public PoolService(ChunkStore store, Leveller leveller, ContextCheck check) {
+    public PoolService(
+            ChunkStore store,
+            Leveller leveller,
+            Supplier<Map<String, PoolStanding>> census,
+            ContextCheck check) {
+        this.census = census;
         this.store = store;
         this.leveller = leveller;
         this.check = check;
@@ -80,18 +90,27 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
             whole.set(i, now.whole().test(pieces.get(i)));
         }
         LogPosition after = pieces.isEmpty() ? from : pieces.getLast().after();
-        return StandingReply.newBuilder()
+        return PoolGrid.reply(standing)
                 .setStoreIncarnation(Wire.bytes(store.incarnation()))
-                .setPool(standing.pool())
-                .setLevel(standing.level())
-                .setDrained(standing.drained())
-                .setHurt(standing.hurt())
-                .setWriters(standing.writers())
                 .setPieces(Wire.bytes(pieces.stream().map(ChunkStore.Tailed::id).toList()))
                 .setWhole(Wire.bytes(whole, pieces.size()))
                 .setAfterPack(after.pack())
                 .setAfterOffset(after.offset())
                 .build();
+    }
+
+    @Override
+    public void census(CensusRequest request, StreamObserver<CensusReply> replies) {
+        try {
+            var _ = check.acceptStale(request.getContext());
+            CensusReply.Builder reply = CensusReply.newBuilder();
+            census.get()
+                    .forEach((node, one) -> reply.putMembers(node, PoolGrid.reply(one).build()));
+            replies.onNext(reply.build());
+            replies.onCompleted();
+        } catch (RuntimeException e) {
+            replies.onError(Errors.fromHandler(e));
+        }
     }
 
     @Override

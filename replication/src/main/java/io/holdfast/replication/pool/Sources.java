@@ -1,5 +1,6 @@
 package io.holdfast.replication.pool;
 
+import java.util.function.LongSupplier;
 import io.holdfast.agent.storage.Answers;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
@@ -28,12 +29,18 @@ public final class Sources implements Mender.Other {
     private static final int PAUSES = 10;
 
     private final Supplier<Map<String, Mender.Other>> stores;
+    private final LongSupplier nanos;
     private final Map<String, Failure> failures = new ConcurrentHashMap<>();
 
     private record Failure(long until, IOException why) {}
 
     /** @param stores at any time, by a name for people, in the order in which they are asked */
     public Sources(Supplier<Map<String, Mender.Other>> stores) {
+        this(stores, System::nanoTime);
+    }
+
+    Sources(Supplier<Map<String, Mender.Other>> stores, LongSupplier nanos) {
+        this.nanos = nanos;
         this.stores = stores;
     }
 
@@ -66,7 +73,7 @@ public final class Sources implements Mender.Other {
     private Optional<IOException> read(
             String name, Mender.Other store, Set<ChunkId> left, Mender.Sink sink)
             throws IOException {
-        long began = System.nanoTime();
+        long began = nanos.getAsLong();
         Failure before = failures.get(name);
         if (before != null && began - before.until() < 0) {
             return Optional.of(before.why());
@@ -83,14 +90,14 @@ public final class Sources implements Mender.Other {
                         } catch (IOException e) {
                             throw new NotTaken(e);
                         }
-                        heard[0] = System.nanoTime();
+                        heard[0] = nanos.getAsLong();
                     });
             failures.remove(name);
             return Optional.empty();
         } catch (NotTaken e) {
             throw Objects.requireNonNull(e.getCause());
         } catch (IOException e) {
-            long now = System.nanoTime();
+            long now = nanos.getAsLong();
             IOException why = new IOException(name + ": " + e.getMessage(), e);
             failures.put(
                     name,

@@ -154,6 +154,7 @@ final class TestPool implements AutoCloseable {
                                     new PoolService(
                                             store,
                                             leveller,
+                                            Map::of,
                                             new ContextCheck(CLUSTER, guard, NOBODY)),
                                     PoolService.ROLES)
                             .start();
