@@ -1,5 +1,6 @@
 package io.holdfast.grid;
 
+import java.util.ArrayList;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.grid.Grid;
 import io.holdfast.agent.grid.Grids;
@@ -20,23 +21,42 @@ public final class IgniteGrids implements Grids {
         Preparation.once();
     }
 
-    /** It is given the members that the record names, never those that a grid sees. */
+    /**
+     * The function ranks the members for each partition, and the first one gets it who has no full share yet. Without that bound
+     * one member of three has some 8 % too much, and the fullest disk decides how much a pool holds and takes in. It is given the
+     * members that the record names, never those that a grid sees.
+     */
     @Override
     public PoolMap.Placer placer() {
         return names -> {
-            RendezvousAffinityFunction affinity =
-                    new RendezvousAffinityFunction(false, PoolMap.PARTITIONS);
-            List<ClusterNode> nodes =
-                    names.stream()
-                            .sorted()
-                            .<ClusterNode>map(name -> new DetachedClusterNode(name, Map.of()))
-                            .toList();
-            return IntStream.range(0, PoolMap.PARTITIONS)
-                    .mapToObj(partition ->
-                            affinity.assignPartition(partition, nodes, 0, null).getFirst())
-                    .map(owner -> names.indexOf((String) owner.consistentId()))
-                    .toList();
+            int[] shares = new int[names.size()];
+            int full = Math.ceilDiv(PoolMap.PARTITIONS, names.size());
+            List<Integer> owners = new ArrayList<>();
+            for (List<Integer> ranked : rankings(names)) {
+                int owner =
+                        ranked.stream().filter(one -> shares[one] < full).findFirst().orElseThrow();
+                shares[owner]++;
+                owners.add(owner);
+            }
+            return owners;
         };
+    }
+
+    /** For each partition, the places of all names, the best first. */
+    static List<List<Integer>> rankings(List<String> names) {
+        RendezvousAffinityFunction affinity =
+                new RendezvousAffinityFunction(false, PoolMap.PARTITIONS);
+        List<ClusterNode> nodes =
+                names.stream()
+                        .sorted()
+                        .<ClusterNode>map(name -> new DetachedClusterNode(name, Map.of()))
+                        .toList();
+        return IntStream.range(0, PoolMap.PARTITIONS)
+                .mapToObj(partition ->
+                        affinity.assignPartition(partition, nodes, nodes.size() - 1, null).stream()
+                                .map(node -> names.indexOf((String) node.consistentId()))
+                                .toList())
+                .toList();
     }
 
     @Override

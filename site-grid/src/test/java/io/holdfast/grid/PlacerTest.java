@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.standard.PoolMap;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -12,28 +13,66 @@ import org.junit.jupiter.api.Test;
 class PlacerTest {
     private final PoolMap.Placer placer = new IgniteGrids().placer();
 
-    private List<String> owners(List<String> nodes) {
-        return placer.owners(nodes).stream().map(nodes::get).toList();
+    private static List<String> nodes(int size) {
+        return IntStream.range(0, size).mapToObj(n -> "l" + (n == 0 ? 1 : n + 3)).toList();
+    }
+
+    private static int fullest(PoolMap.Placer placer, int size) {
+        List<Integer> owners = placer.owners(nodes(size));
+        return IntStream.range(0, size)
+                .map(n -> Collections.frequency(owners, n))
+                .max()
+                .orElseThrow();
+    }
+
+    /** The partitions that get another owner when the last member comes. */
+    private static long moved(PoolMap.Placer placer, int size) {
+        List<Integer> before = placer.owners(nodes(size - 1));
+        List<Integer> after = placer.owners(nodes(size));
+        return IntStream.range(0, PoolMap.PARTITIONS)
+                .filter(p -> !before.get(p).equals(after.get(p)))
+                .count();
     }
 
     @Test
-    void aNewMemberTakesItsShareAndNothingElseMoves() {
-        List<String> nodes =
-                IntStream.rangeClosed(1, PoolMap.MAX_MEMBERS).mapToObj(n -> "l" + n).toList();
-        for (int size = 2; size <= nodes.size(); size++) {
-            List<String> before = owners(nodes.subList(0, size - 1));
-            List<String> after = owners(nodes.subList(0, size));
-            String added = nodes.get(size - 1);
-            for (int partition = 0; partition < PoolMap.PARTITIONS; partition++) {
-                assertThat(after.get(partition)).isIn(before.get(partition), added);
-            }
-            int fair = PoolMap.PARTITIONS / size;
-            assertThat(Collections.frequency(after, added)).isBetween(fair * 2 / 3, fair * 4 / 3);
+    void sharesAreEvenAndLittleMoreMovesThanANewMemberTakes() {
+        for (int size = 2; size <= PoolMap.MAX_MEMBERS; size++) {
+            int even = Math.ceilDiv(PoolMap.PARTITIONS, size);
+            assertThat(fullest(placer, size)).isEqualTo(even);
+            assertThat(moved(placer, size)).isLessThan(even + PoolMap.PARTITIONS / 16);
         }
+        print("Ignite's function, with even shares", placer);
+        print(
+                "the same without that bound",
+                names -> IgniteGrids.rankings(names).stream().map(List::getFirst).toList());
+        print(
+                "in turn",
+                names ->
+                        IntStream.range(0, PoolMap.PARTITIONS)
+                                .mapToObj(p -> p % names.size())
+                                .toList());
+    }
+
+    /** A line of the table that the decision rests on. */
+    private static void print(String name, PoolMap.Placer placer) {
+        StringBuilder line = new StringBuilder("| " + name + " |");
+        for (int size : List.of(3, 8, 16)) {
+            line.append(
+                    String.format(
+                            Locale.ROOT,
+                            " %.2f, %d %% |",
+                            (double) fullest(placer, size) * size / PoolMap.PARTITIONS,
+                            100 * moved(placer, size) / PoolMap.PARTITIONS));
+        }
+        System.out.println(line);
     }
 
     @Test
     void theOrderOfTheNamesMeansNothing() {
         assertThat(owners(List.of("l4", "l1", "l2"))).isEqualTo(owners(List.of("l1", "l2", "l4")));
+    }
+
+    private List<String> owners(List<String> nodes) {
+        return placer.owners(nodes).stream().map(nodes::get).toList();
     }
 }
