@@ -1,5 +1,6 @@
 package io.holdfast.replication.pool;
 
+import java.util.stream.IntStream;
 import io.grpc.Context;
 import io.holdfast.agent.storage.PoolClient;
 import io.holdfast.agent.storage.Storage;
@@ -45,15 +46,34 @@ import java.util.stream.Stream;
  * steady, and each member has exactly its share.
  */
 final class PoolSimulation {
-    private static final int STEPS = 160;
+    private static final int STEPS = 100;
     private static final int PEACE_ROUNDS = 8;
     private static final Duration STEP = Duration.ofHours(3);
+
+    /** Also moves partitions between members that stay. */
+    private static final PoolMap.Placer IN_TURN =
+            nodes ->
+                    IntStream.range(0, PoolMap.PARTITIONS).mapToObj(p -> p % nodes.size()).toList();
 
     /** What the record says after one of its entries. */
     record Entry(PoolResource pool, Set<ChunkId> expired) {}
 
-    /** @param careless leaves frames out until it is told that they are missing, or commits no more */
-    private record Backup(ChunkId piece, Storage pool, StorageSession session, boolean careless) {}
+    private enum Manner {
+        PROPER,
+        /** Leaves frames out until it is told that they are missing, or gives up. */
+        CARELESS,
+        /** The same, and gives each node to its owner alone. */
+        SLY,
+        /** Takes long. */
+        SLOW
+    }
+
+    private record Backup(
+            ChunkId piece, PoolMap map, Storage pool, StorageSession session, Manner manner) {
+        boolean careless() {
+            return manner == Manner.CARELESS || manner == Manner.SLY;
+        }
+    }
 
     private static final class Broken extends Error {
         Broken(String what) {
@@ -101,7 +121,8 @@ final class PoolSimulation {
                 this::apply,
                 this::keep,
                 this::keep);
-        mix(8, this::collect, this::collect, this::revive);
+        mix(8, this::collect, this::goodMoment, this::revive);
+        mix(4, this::collectForDays, this::backUpWithoutOne);
         mix(2, this::wish, this::expire, this::die, this::standStill, this::askWhetherWhole);
         if (random.nextInt(4) == 0) {
             steps.add(this::loseDisk);
@@ -269,7 +290,10 @@ final class PoolSimulation {
                 joins.start();
             }
         }
-        write(pool().wish(wished.stream().map(m -> m.address).toList(), PoolMap.RENDEZVOUS));
+        write(
+                pool().wish(
+                                wished.stream().map(m -> m.address).toList(),
+                                random.nextBoolean() ? PoolMap.RENDEZVOUS : IN_TURN));
     }
 
     /** One round of the leader. */
@@ -285,7 +309,11 @@ final class PoolSimulation {
                 giveUp(member(leaver));
             }
         }
+        boolean last = !next.equals(pool()) && next.state().equals("steady");
         write(next);
+        if (last && random.nextBoolean()) {
+            List.copyOf(running).forEach(this::commit); // before any member has heard of it
+        }
     }
 
     private void apply() {
@@ -376,14 +404,20 @@ final class PoolSimulation {
             try {
                 StorageSession session = pool.replicate(UUID.randomUUID());
                 Backup backup =
-                        new Backup(frames.newPiece(), pool, session, random.nextInt(3) == 0);
+                        new Backup(
+                                frames.newPiece(),
+                                entry(entry).pool().map(),
+                                pool,
+                                session,
+                                any(List.of(Manner.values())));
                 pieces.add(backup.piece());
                 running.add(backup);
                 trace.add(
                         frames.name(backup.piece())
                                 + " begins by entry "
                                 + entry
-                                + (backup.careless() ? ", carelessly" : ""));
+                                + ", "
+                                + backup.manner());
             } catch (IOException e) {
                 trace.add("no backup begins by entry " + entry);
             }
@@ -418,17 +452,35 @@ final class PoolSimulation {
                         + lacked.stream().map(frames::name).toList());
         try (StorageClient.PutStream put = backup.pool().put(backup.session())) {
             for (ChunkId id : lacked) {
-                put.put(frames.bytes(id));
+                if (backup.manner() == Manner.SLY && !frames.isChunk(id)) {
+                    slip(id, member(backup.map().owner(id.prefix(), Set.of())).storage("sender"));
+                } else {
+                    put.put(frames.bytes(id));
+                }
             }
             put.finish();
         }
     }
 
-    private void commit() {
-        if (running.isEmpty()) {
-            return;
+    private void slip(ChunkId id, Storage one) throws IOException {
+        StorageSession session = one.replicate(UUID.randomUUID());
+        try (StorageClient.PutStream put = one.put(session)) {
+            put.put(frames.bytes(id));
+            put.finish();
         }
-        Backup backup = any(running);
+        one.closeSession(session);
+    }
+
+    private void commit() {
+        if (!running.isEmpty()) {
+            Backup backup = any(running);
+            if (backup.manner() != Manner.SLOW || random.nextInt(10) == 0) {
+                commit(backup);
+            }
+        }
+    }
+
+    private void commit(Backup backup) {
         try {
             if (random.nextInt(4) > 0) {
                 send(backup, below(backup));
@@ -497,6 +549,44 @@ final class PoolSimulation {
         interruptible = false;
         member.busy = false;
         trace.add(member.name + " has made a pass" + (level ? "" : ", and is not level"));
+    }
+
+    /** Without such rounds, few changes would come to their end. */
+    private void goodMoment() throws IOException {
+        for (SimMember member : members.values()) {
+            if (member.answers() && !member.busy) {
+                member.applied = record.size() - 1;
+                level(member, false);
+            }
+        }
+        if (random.nextInt(3) == 0) {
+            collectForDays();
+        }
+        keep();
+    }
+
+    /** One member goes through a whole collection, while the others do nothing. */
+    private void collectForDays() {
+        anyMember(m -> m.answers() && isInPool(m))
+                .ifPresent(member -> {
+                    collect(member, false);
+                    hours += 25;
+                    collect(member, false);
+                });
+    }
+
+    private void backUpWithoutOne() {
+        anyMember(m -> m.answers() && isInPool(m))
+                .ifPresent(member -> {
+                    trace.add(member.name + " misses a backup");
+                    member.standsStill = true;
+                    List<Backup> others = List.copyOf(running);
+                    running.clear();
+                    beginBackup();
+                    List.copyOf(running).forEach(this::commit);
+                    running.addAll(others);
+                    member.standsStill = false;
+                });
     }
 
     private void collect() {
@@ -569,6 +659,7 @@ final class PoolSimulation {
     /** Everybody starts again, and nothing more happens to anybody. */
     private void peace() throws IOException {
         trace.add("peace");
+        running.clear();
         for (SimMember member : members.values()) {
             member.stop();
             member.start();

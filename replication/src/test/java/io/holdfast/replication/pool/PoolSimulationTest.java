@@ -76,6 +76,6 @@ class PoolSimulationTest {
     @Tag("seldom")
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void withoutARuleSomethingBreaks(PoolMutation mutation) throws Exception {
-        assertThat(broken(mutation, 1, 60)).isPresent();
+        assertThat(broken(mutation, 1, Long.getLong("seeds", 60))).isPresent();
     }
 }
