@@ -1,5 +1,7 @@
 package io.holdfast.chunk;
 
+import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import io.holdfast.chunk.gc.FrameSet;
 import io.holdfast.chunk.gc.Reach;
@@ -131,6 +133,14 @@ public final class ClientView {
         }
     }
 
+    /**
+     * What a session at a member of a pool may know of its client's own.
+     *
+     * @param pieces which of them it may add
+     * @param chunks which of those below them count as held, if they are
+     */
+    public record InPool(Predicate<PieceHeader> pieces, Predicate<ChunkId> chunks) {}
+
     private static final int[] NONE = {};
 
     /** How many frames that are gone from the store a view remembers as its own. */
@@ -148,6 +158,7 @@ public final class ClientView {
     private boolean whole = true;
     private long generation;
     private final boolean pooled;
+    private final InPool pool;
     private @Nullable NamedElsewhere elsewhere;
 
     /**
@@ -157,17 +168,18 @@ public final class ClientView {
      *     passed over
      */
     public ClientView(Frames frames, List<ChunkId> pieces) {
-        this(frames, pieces, false);
+        this(frames, pieces, Optional.empty());
     }
 
     /**
      * As {@link #ClientView(Frames, List)}.
      *
-     * @param pooled whether the session speaks to all members of a pool. Then a piece is made by {@link #prove}, and a chunk is
-     *     pinned only when it is asked for: each backup would else keep here what this member has handed over
+     * @param pool where the store is a member of one. Then a piece is made by {@link #prove}, and a chunk is pinned only when it
+     *     is asked for: each backup would else keep here what this member has handed over
      */
-    public ClientView(Frames frames, List<ChunkId> pieces, boolean pooled) {
-        this.pooled = pooled;
+    public ClientView(Frames frames, List<ChunkId> pieces, Optional<InPool> pool) {
+        this.pooled = pool.isPresent();
+        this.pool = pool.orElse(new InPool(_ -> true, _ -> true));
         this.frames = frames;
         this.generation = frames.generation();
         this.provenAt = generation;
@@ -205,7 +217,9 @@ public final class ClientView {
             return false;
         }
         try {
-            return PieceHeader.parse(frames.read(piece)).record().client().equals(client)
+            PieceHeader header = PieceHeader.parse(frames.read(piece));
+            return header.record().client().equals(client)
+                    && pool.pieces().test(header)
                     && frames.number(piece) >= 0;
         } catch (StoreException.Corrupt | StoreException.Missing e) {
             return false; // nobody can say whose it is
@@ -368,7 +382,10 @@ public final class ClientView {
 
     private int walkedTo(ChunkId id) {
         int found = pooled ? frames.find(id) : -1;
-        return found >= 0 && frames.kind(found) == FrameKind.DATA ? found : frames.number(id);
+        if (found < 0 || frames.kind(found) != FrameKind.DATA) {
+            return frames.number(id);
+        }
+        return pool.chunks().test(id) ? found : -1;
     }
 
     /**
@@ -396,7 +413,10 @@ public final class ClientView {
         boolean reached;
         synchronized (this) {
             reached = isReached(id, place, content);
-            if (!reached && !knows(place)) {
+            // A member does not say whether it has a chunk that is not its own, nor fetch it.
+            boolean hidden =
+                    pooled && !content && (place < 0 || frames.kind(place) == FrameKind.DATA);
+            if (hidden || !reached && !knows(place)) {
                 throw new StoreException.Missing("Chunk " + id + " is not in this store");
             }
         }
@@ -408,7 +428,7 @@ public final class ClientView {
         var _ = frames.number(id); // pinned, also if it was put back just now
         List<ChunkId> children = Frame.parse(frame, 0, frame.length).children();
         // What was only sent may name anything: its children are no more known than before.
-        if (reached && !children.isEmpty()) {
+        if (reached && !pooled && !children.isEmpty()) {
             synchronized (this) {
                 children.forEach(this::mayRead);
             }

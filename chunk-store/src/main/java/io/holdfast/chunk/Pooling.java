@@ -30,6 +30,14 @@ public interface Pooling {
         return false;
     }
 
+    /**
+     * Whether a client that has stored a chunk in the pool may learn that it is at this member. Not where another one owns it,
+     * and answers: then it is here because somebody else had sent it.
+     */
+    default boolean mayTell(ChunkId chunk) {
+        return true;
+    }
+
     /** False while this member does not know that it has its share, or another one is silent or hurt. */
     default boolean isSound() {
         return true;

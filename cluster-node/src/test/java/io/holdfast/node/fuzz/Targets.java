@@ -1,5 +1,6 @@
 package io.holdfast.node.fuzz;
 
+import io.holdfast.standard.PoolMap;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -442,6 +443,10 @@ final class Targets {
                 "0 0 29 2 *",
                 "0 4 * * 0");
         text("window", BackupWindow::parse, "22:00-06:00");
+        text(
+                "pool-map",
+                PoolMap::parse,
+                "2 l1@10.0.0.1:3456,l4@[::1]:3456 " + "01".repeat(PoolMap.PARTITIONS / 2));
         text("peer-uri", PeerIdentity::parse, "holdfast://" + ID + "/operator/ada");
         text(
                 "catalog-record",

@@ -1,5 +1,6 @@
 package io.holdfast.agent.storage;
 
+import java.util.Optional;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.ShareProof;
 import java.util.Collection;
@@ -101,14 +102,18 @@ interface SessionStore {
      * @param content false where their manifests are enough
      */
     static SessionStore reading(
-            ChunkStore store, UUID session, List<ChunkId> pieces, boolean content, boolean pooled) {
+            ChunkStore store,
+            UUID session,
+            List<ChunkId> pieces,
+            boolean content,
+            Optional<ClientView.InPool> pool) {
         return new OfClient(
                 new Discreet(store.mendedFrames(session)),
                 pieces,
                 new UUID(0, 0),
                 List.of(),
                 content,
-                pooled);
+                pool);
     }
 
     /**
@@ -119,14 +124,13 @@ interface SessionStore {
      *     it is
      */
     static SessionStore writing(
-            ChunkStore store, UUID session, UUID client, List<ChunkId> pieces, boolean pooled) {
+            ChunkStore store,
+            UUID session,
+            UUID client,
+            List<ChunkId> pieces,
+            Optional<ClientView.InPool> pool) {
         return new OfClient(
-                new Discreet(store.mendedFrames(session)),
-                List.of(),
-                client,
-                pieces,
-                false,
-                pooled);
+                new Discreet(store.mendedFrames(session)), List.of(), client, pieces, false, pool);
     }
 
     /** A client's view. Its pieces are looked at when the first question comes. */
@@ -147,10 +151,10 @@ interface SessionStore {
                 UUID client,
                 List<ChunkId> named,
                 boolean content,
-                boolean pooled) {
+                Optional<ClientView.InPool> pool) {
             this.frames = frames;
-            this.view = new ClientView(frames, pieces, pooled);
-            this.pooled = pooled;
+            this.view = new ClientView(frames, pieces, pool);
+            this.pooled = pool.isPresent();
             this.client = client;
             this.named = named;
             this.content = content;

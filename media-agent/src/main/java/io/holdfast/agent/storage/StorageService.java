@@ -1,5 +1,6 @@
 package io.holdfast.agent.storage;
 
+import java.util.Optional;
 import io.holdfast.agent.proto.v1.ProveShareReply;
 import io.holdfast.agent.proto.v1.ProveShareRequest;
 import java.util.BitSet;
@@ -44,6 +45,7 @@ import io.holdfast.agent.wire.Tickets;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
@@ -469,22 +471,30 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private SessionStore begin(UUID session, Purpose purpose, TicketBody ticket) {
         store.begin(session);
         List<ChunkId> pieces = Wire.chunkIds(ticket.getPieces(), Tickets.MAX_PIECES);
-        // Who restores without a map is given the chunks of the other members by this one.
-        boolean pooled =
-                !ticket.getPool().isEmpty()
-                        || purpose == Purpose.RESTORE && store.pooling().isPooled();
+        // Also without a map: who restores so is given the chunks of the other members by this one.
+        Optional<ClientView.InPool> pool =
+                ticket.getPool().isEmpty() && !store.pooling().isPooled()
+                        ? Optional.empty()
+                        : Optional.of(inPool(purpose, ticket));
         return switch (purpose) {
             case REPLICATE -> SessionStore.whole(store, session);
             case RESTORE ->
-                    SessionStore.reading(store, session, pieces, !ticket.getNamesOnly(), pooled);
+                    SessionStore.reading(store, session, pieces, !ticket.getNamesOnly(), pool);
             default ->
                     SessionStore.writing(
                             store,
                             session,
                             Wire.uuid(ticket.getClient(), "client id"),
                             pieces,
-                            pooled);
+                            pool);
         };
+    }
+
+    /** A backup does not see its own job's piece come to a member that it has left out: how long that takes says what was there. */
+    private ClientView.InPool inPool(Purpose purpose, TicketBody ticket) {
+        return new ClientView.InPool(
+                piece -> piece.part() || !ticket.getJob().equals(Wire.bytes(piece.job())),
+                chunk -> purpose == Purpose.RESTORE || store.pooling().mayTell(chunk));
     }
 
     private OpenSessionReply open(OpenSessionRequest request) {

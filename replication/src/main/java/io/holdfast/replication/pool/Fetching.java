@@ -46,6 +46,8 @@ final class Fetching implements AutoCloseable {
     private final ChunkStore store;
     private final Supply supply;
     private final Predicate<PieceHeader> wanted;
+    private final Predicate<ChunkId> owns;
+    private final FrameSet seen;
     private final UUID session = UUID.randomUUID();
     private final ClientView.Frames frames;
 
@@ -58,7 +60,18 @@ final class Fetching implements AutoCloseable {
     /** Why not, where somebody did not answer. */
     String why = "";
 
-    Fetching(ChunkStore store, Supply supply, Predicate<PieceHeader> wanted) {
+    /** The first piece that lacks something. */
+    Optional<UUID> hurt = Optional.empty();
+
+    /** @param seen nodes below which this member has its share; it gets more of them */
+    Fetching(
+            ChunkStore store,
+            Supply supply,
+            Predicate<PieceHeader> wanted,
+            Predicate<ChunkId> owns,
+            FrameSet seen) {
+        this.owns = owns;
+        this.seen = seen;
         this.store = store;
         this.supply = supply;
         this.wanted = wanted;
@@ -76,7 +89,7 @@ final class Fetching implements AutoCloseable {
     }
 
     /**
-     * Takes pieces that another member has, and the nodes that it has below them.
+     * Takes pieces that another member has, with the nodes that it has below them and this one's share.
      *
      * @param all whether it is also asked for the nodes of pieces that are here. Only that finds one that was lost here: its
      *     parent does not say that it is no chunk of another member
@@ -113,16 +126,16 @@ final class Fetching implements AutoCloseable {
                     }
                 });
         for (byte[] header : headers) {
+            // In this order: else its client could ask which of its chunks others had stored here
+            // before.
+            complete(PieceHeader.parse(header));
             frames.appendPiece(header);
         }
     }
 
-    /**
-     * Fetches this member's frames below a piece.
-     *
-     * @param seen nodes below which that was done before; it gets those of this piece
-     */
-    void complete(PieceHeader piece, Predicate<ChunkId> owns, FrameSet seen) throws IOException {
+    /** Fetches this member's frames below a piece. */
+    void complete(PieceHeader piece) throws IOException {
+        long before = lacking;
         Waiting waiting = new Waiting();
         Set<ChunkId> lacked = new LinkedHashSet<>();
         Consumer<ChunkId> meet =
@@ -149,6 +162,9 @@ final class Fetching implements AutoCloseable {
             } else {
                 children(frames.id(waiting.next())).forEach(meet);
             }
+        }
+        if (lacking > before && hurt.isEmpty()) {
+            hurt = Optional.of(piece.record().piece());
         }
     }
 

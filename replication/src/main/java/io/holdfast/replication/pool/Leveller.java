@@ -288,6 +288,13 @@ public final class Leveller implements Pooling, AutoCloseable {
         return pool().filter(pool -> !pool.map().isOwner(self, id.prefix())).isPresent();
     }
 
+    @Override
+    public boolean mayTell(ChunkId chunk) {
+        return pool().map(pool -> pool.map().owner(chunk.prefix(), Set.of()).node())
+                .map(owner -> owner.equals(self) || silences.getOrDefault(owner, 0) >= SILENT_AFTER)
+                .orElse(true);
+    }
+
     // ---------------------------------------------------------------- marks
 
     /** Asks all members anew, and takes from them the roots and nodes that this store lacks. */
@@ -308,7 +315,12 @@ public final class Leveller implements Pooling, AutoCloseable {
         Map<ChunkId, Integer> confirmed = new HashMap<>();
         String mark = PoolStanding.mark(pool);
         try (Fetching fetching =
-                new Fetching(store, new Paced(pool), piece -> over.wants(piece, clock.instant()))) {
+                new Fetching(
+                        store,
+                        new Paced(pool),
+                        piece -> over.wants(piece, clock.instant()),
+                        share(pool),
+                        new FrameSet())) {
             for (PoolMap.Member member : others(pool)) {
                 MemberClient client = dial.apply(member);
                 Set<ChunkId> whole = new HashSet<>();
@@ -329,7 +341,7 @@ public final class Leveller implements Pooling, AutoCloseable {
                 lookAgain = true;
             }
             if (fetching.lacking > 0) {
-                return new Later(List.of("nodes of manifests that no member gives"));
+                return new Later(List.of("frames of the pool that no member gives"));
             }
         } catch (RemoteException e) {
             return new Later(
@@ -338,7 +350,11 @@ public final class Leveller implements Pooling, AutoCloseable {
                                     + e.getMessage()));
         }
         confirmed.values().removeIf(count -> count < others(pool).size());
-        return new Shared(id -> pool.map().isOwner(self, id.prefix()), confirmed.keySet());
+        return new Shared(share(pool), confirmed.keySet());
+    }
+
+    private Predicate<ChunkId> share(PoolResource pool) {
+        return id -> pool.goal().isOwner(self, id.prefix());
     }
 
     private interface Pages {
@@ -464,13 +480,15 @@ public final class Leveller implements Pooling, AutoCloseable {
             cursors.clear();
             seen.clear();
         }
-        Supplier<PoolRecord.Ended> ended = record::ended;
+
         Result now;
         try (Fetching fetching =
                 new Fetching(
                         store,
                         new Paced(pool),
-                        piece -> ended.get().wants(piece, clock.instant()))) {
+                        piece -> record.ended().wants(piece, clock.instant()),
+                        share(pool),
+                        seen)) {
             now = pass(pool, before, fetching);
             if (fetching.fetched > 0) {
                 LOG.info(
@@ -498,6 +516,12 @@ public final class Leveller implements Pooling, AutoCloseable {
     private Result pass(PoolResource pool, Result before, Fetching fetching) throws IOException {
         String mark = PoolStanding.mark(pool);
         boolean first = before.pool().isEmpty();
+        long generation = store.frames(UUID.randomUUID()).generation();
+        if (generation != seenAt) {
+            seen.clear(); // what was found may be a fossil by now, or damaged
+            seenAt = generation;
+        }
+
         Set<ChunkId> proven = Set.of();
         if (first || System.nanoTime() - provenAt > MOST_REST.toNanos()) {
             provenAt = System.nanoTime();
@@ -584,11 +608,6 @@ public final class Leveller implements Pooling, AutoCloseable {
             PoolResource pool, Result before, Fetching fetching, Predicate<ChunkId> isOfPool)
             throws IOException {
         String mark = PoolStanding.mark(pool);
-        long generation = store.frames(UUID.randomUUID()).generation();
-        if (generation != seenAt) {
-            seen.clear(); // what was found may be a fossil by now, or damaged
-            seenAt = generation;
-        }
         List<ChunkStore.Tailed> fresh = store.pieces(before.through(), Integer.MAX_VALUE);
         List<ChunkId> pieces = new ArrayList<>();
         fresh.forEach(piece -> pieces.add(piece.id()));
@@ -596,7 +615,7 @@ public final class Leveller implements Pooling, AutoCloseable {
             pieces.addAll(before.skipped());
         }
         Set<ChunkId> skipped = new HashSet<>(fresh.isEmpty() ? before.skipped() : Set.of());
-        String hurt = "";
+
         for (ChunkId id : pieces) {
             Optional<PieceHeader> piece = fetching.wanted(id);
             if (piece.isEmpty()) {
@@ -610,14 +629,9 @@ public final class Leveller implements Pooling, AutoCloseable {
                         mark,
                         "has piece "
                                 + piece.get().record().piece()
-                                + ", which the pool has not. Who joins needs an empty store: holdfast server --help, --new-store");
+                                + ", which the pool has not. Who joins needs an empty store: move its folder away, then: holdfast storage give-up --help");
             }
-            long lacking = fetching.lacking;
-            fetching.complete(
-                    piece.get(), frame -> pool.goal().isOwner(self, frame.prefix()), seen);
-            if (hurt.isEmpty() && fetching.lacking > lacking) {
-                hurt = ", for example of piece " + piece.get().record().piece();
-            }
+            fetching.complete(piece.get());
         }
         if (fetching.lacking > 0) {
             return Result.failed(
@@ -625,7 +639,7 @@ public final class Leveller implements Pooling, AutoCloseable {
                     "lacks "
                             + fetching.lacking
                             + " chunks that neither the others nor the other site give"
-                            + hurt
+                            + fetching.hurt.map(id -> ", for example of piece " + id).orElse("")
                             + (fetching.why.isEmpty() ? "" : " (" + fetching.why + ")")
                             + ". If they are lost for good, end such pieces: holdfast expire --help");
         }

@@ -77,6 +77,11 @@ public final class TestFrames {
         return piece(new UUID(66, 6), seed, piece(seed, chunks, bytes).chunks());
     }
 
+    /** The same of these chunks. */
+    public static Piece ofAnother(long seed, List<byte[]> chunks) {
+        return piece(new UUID(66, 6), seed, chunks);
+    }
+
     private static Piece piece(UUID client, long seed, List<byte[]> frames) {
         List<ChunkId> children = frames.stream().map(TestFrames::id).toList();
         byte[] plain = ("node " + seed).getBytes(java.nio.charset.StandardCharsets.UTF_8);
