@@ -1,6 +1,7 @@
 package io.holdfast.replication.raft;
 
 import io.holdfast.agent.tls.TlsMaterial;
+import java.lang.reflect.Method;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -87,6 +88,7 @@ public final class PromptGrpc implements RpcType {
         private final TlsMaterial tls;
         private final String subject;
         private Optional<Instant> revoked;
+private boolean admitted;
 
         Appender(
                 RaftServer.Division server,
@@ -108,6 +110,25 @@ public final class PromptGrpc implements RpcType {
             }
         }
 
+        /**
+         * Ratis (3.3.0) takes a listener that this leader has added for one that is still being added, for ever. When a later
+         * change of the members fails, it stops sending to all of those; and one that is silent lets every change fail. It has no
+         * public way to be told otherwise.
+         */
+        private void admitListener() {
+            if (admitted || getServer().getRaftConf().getPeer(getFollowerId(), RaftPeerRole.LISTENER) == null) {
+                return;
+            }
+            admitted = true;
+            try {
+                Method catchUp = getFollower().getClass().getDeclaredMethod("catchUp");
+                catchUp.setAccessible(true);
+                catchUp.invoke(getFollower());
+            } catch (ReflectiveOperationException e) {
+                throw new LinkageError("This release of Ratis is not known here", e);
+            }
+        }
+
         private Progress progress() {
             return new Progress(
                     getRaftLog().getLastCommittedIndex(), getFollower().getMatchIndex());
@@ -122,7 +143,8 @@ public final class PromptGrpc implements RpcType {
         public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(
                 long callId, boolean heartbeat) throws RaftLogIOException {
             leaveRevoked();
-            Progress now = progress();
+admitListener();
+Progress now = progress();
             seen = now;
             AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
             if (request == null && isNews(now)) {

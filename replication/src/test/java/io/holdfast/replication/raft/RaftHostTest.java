@@ -548,6 +548,28 @@ class RaftHostTest {
 
     /** As the layout of P2 grows: a listener may vote later, a lost storage is replaced in one step. */
     @Test
+    void aListenerThatWasAddedAndIsSilentHoldsUpNoOtherAndHearsAgain() throws Exception {
+        TestNode l1 = node("l1", Site.LOCAL, "127.10.11.44", RaftSettings.LOOPBACK);
+        TestNode l4 = node("l4", Site.LOCAL, "127.10.11.45", RaftSettings.LOOPBACK);
+        TestNode d1 = node("d1", Site.DR, "127.50.4.4", RaftSettings.LOOPBACK);
+        l1.host.createLineage(new LineageSpec(LINEAGE1, List.of(l1.member(true, 1))));
+        eventually("l1 leads", () -> l1.host.isLeader(LINEAGE1));
+        l1.host.seed(LINEAGE1, Seed.of(ClusterState.empty(), Command.EpochChange.first(E1, LINEAGE1, "x")));
+        d1.host.joinLineage(new LineageSpec(LINEAGE1, List.of(l1.member(true, 1), d1.member(false, 0))));
+        Member listener = d1.member(false, 0);
+l1.host.addMember(LINEAGE1, listener); write(l1, LINEAGE1, E1, new Command.PutMbr(Samples.mbr())); caughtUp(d1, l1, LINEAGE1);
+
+d1.kill(); Thread.sleep(RaftSettings.LOOPBACK.electionMax().multipliedBy(2)); // until it counts as silent
+        l4.host.joinLineage(new LineageSpec(LINEAGE1, List.of(l1.member(true, 1), listener, l4.member(false, 0))));
+        l1.host.addMember(LINEAGE1, l4.member(false, 0));
+
+        write(l1, LINEAGE1, E1, new Command.AuditNote("a", "after the change", ""));
+        d1.start(E1);
+        caughtUp(l4, l1, LINEAGE1);
+        caughtUp(d1, l1, LINEAGE1);
+    }
+
+    @Test
     void aListenerBecomesAVoterAndALostStorageIsReplacedInOneStep() throws Exception {
         TestNode l1 = node("l1", Site.LOCAL, "127.10.11.44", RaftSettings.LOOPBACK);
         TestNode l2 = node("l2", Site.LOCAL, "127.10.11.45", RaftSettings.LOOPBACK);
