@@ -37,7 +37,8 @@ class PoolMapTest {
     /** Agents and storages of different releases must name the same stand-in. */
     @Test
     void theLotsNeverChange() {
-        assertThat(map("l1", "l2", "l4").print()).contains(" GOLDEN");
+        assertThat(map("l1", "l2", "l4").print())
+                .contains(" 2111220221102022201222111202000122220022");
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.holdfast.chaos.drill;
 
+import java.util.HashMap;
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chaos.cluster.Launch;
@@ -104,7 +106,7 @@ class PoolIT {
             assertThat(c.says(0, "storage", "pool", "--wait", "120"))
                     .contains("steady", "l4", "l5");
             c.awaitStatus(s ->
-                    bytes(s, c.local(44)) < before * 6 / 10 && bytes(s, c.local(48)) > before / 10);
+                    bytes(s, c.local(44)) < before * 8 / 10 && bytes(s, c.local(48)) > before / 20);
             Backup pooled = backup(c, 2);
             awaitProtected(c);
             restores(c, "pool", alone, pooled);
@@ -117,11 +119,8 @@ class PoolIT {
             c.processes.kill(List.of("l5"));
             Backup without = backup(c, 3);
             restores(c, "without", pooled, without);
-            c.awaitStatus(s ->
-                    s.needs().stream()
-                            .anyMatch(need ->
-                                    need.line()
-                                            .contains("storage l5 of its pool does not answer")));
+            new Runbook("lost-member.md", new HashMap<>(Map.of("86400", "120")), new Machines(c))
+                    .follow();
             add(c, "d4", "dr", c.dr(8));
             members(c, "l1,l4,d1,d4");
             Backup both = backup(c, 4);

@@ -37,6 +37,8 @@ import org.slf4j.LoggerFactory;
 public final class PoolClient implements Storage {
     private static final Logger log = LoggerFactory.getLogger(PoolClient.class);
 
+    private static final int PROOFS_AT_ONCE = 4;
+
     private final PoolMap map;
     private final Map<String, StorageClient> members = new HashMap<>();
     private final Function<List<UUID>, UUID> identity;
@@ -257,6 +259,28 @@ public final class PoolClient implements Storage {
         } finally {
             closeSession(session);
         }
+    }
+
+    /** Some side by side: each takes a walk of its manifest. */
+    @Override
+    public BitSet lacks(UUID operation, List<ChunkId> pieces) throws RemoteException {
+        BitSet lacking = new BitSet();
+        for (int from = 0; from < pieces.size(); from += PROOFS_AT_ONCE) {
+            List<String> places =
+                    IntStream.range(from, Math.min(pieces.size(), from + PROOFS_AT_ONCE))
+                            .mapToObj(Integer::toString)
+                            .toList();
+            Answers<Boolean> held =
+                    Answers.of(
+                                    places,
+                                    Answers.PATIENT,
+                                    place -> holds(operation, pieces.get(Integer.parseInt(place))))
+                            .requireOne();
+            // One that is not known to be there is asked for again.
+            places.forEach(place ->
+                    lacking.set(Integer.parseInt(place), !held.given().getOrDefault(place, false)));
+        }
+        return lacking;
     }
 
     /** No member keeps a piece before all have proved their shares, so one that has it is enough. */

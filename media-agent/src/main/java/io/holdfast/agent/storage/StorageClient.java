@@ -178,7 +178,7 @@ public final class StorageClient implements Storage {
         return missing(session, ids, new BitSet());
     }
 
-    /** The same at a member of a pool. @param shared gets those that it has, and that every other member must have */
+    /** The same at a member of a pool; {@code shared} gets those that it has, and that every other member must have */
     BitSet missing(StorageSession session, List<ChunkId> ids, BitSet shared)
             throws RemoteException {
         BitSet missing = new BitSet(ids.size());

@@ -383,7 +383,10 @@ public final class Leveller implements Pooling, AutoCloseable {
 
     // ---------------------------------------------------------------- rounds
 
-    /** Starts its threads, once this storage has company. @param pause between two rounds, at any time */
+    /** Starts its threads, once this storage has company.
+     *
+     * @param pause between two rounds, at any time
+     */
     public synchronized void follow(Supplier<Duration> pause) {
         if (threads.isEmpty() && closed.getCount() > 0 && isPooled()) {
             repeat(

@@ -88,7 +88,7 @@ public final class PromptGrpc implements RpcType {
         private final TlsMaterial tls;
         private final String subject;
         private Optional<Instant> revoked;
-private boolean admitted;
+        private boolean admitted;
 
         Appender(
                 RaftServer.Division server,
@@ -116,7 +116,9 @@ private boolean admitted;
          * public way to be told otherwise.
          */
         private void admitListener() {
-            if (admitted || getServer().getRaftConf().getPeer(getFollowerId(), RaftPeerRole.LISTENER) == null) {
+            if (admitted
+                    || getServer().getRaftConf().getPeer(getFollowerId(), RaftPeerRole.LISTENER)
+                            == null) {
                 return;
             }
             admitted = true;
@@ -143,8 +145,8 @@ private boolean admitted;
         public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(
                 long callId, boolean heartbeat) throws RaftLogIOException {
             leaveRevoked();
-admitListener();
-Progress now = progress();
+            admitListener();
+            Progress now = progress();
             seen = now;
             AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
             if (request == null && isNews(now)) {

@@ -81,6 +81,13 @@ class PoolTest {
     @Test
     void chunksGoToTheirOwnersAndManifestsToAll() throws IOException {
         ChunkId header = pool.backUp(piece);
+        List<ChunkId> asked = List.of(Frame.id(piece.node()), header);
+        assertThat(
+                        pool
+                                .client(PeerIdentity.NODE, "l1", pool.record.map())
+                                .lacks(UUID.randomUUID(), asked)
+                                .stream())
+                .containsExactly(0);
         assertEachHasItsShareAlone(piece.chunks());
         for (String node : List.of("a", "b", "c")) {
             assertThat(

@@ -332,7 +332,7 @@ final class TestPool implements AutoCloseable {
         }
     }
 
-    /** Opens a session of the piece's client, by a ticket with the present map. @param before its earlier pieces */
+    /** Opens a session of the piece's client, by a ticket with the present map and its earlier pieces. */
     Job begin(TestFrames.Piece piece, List<ChunkId> before) throws IOException {
         CatalogRecord row = PieceHeader.parse(piece.header()).record();
         return open(

@@ -554,13 +554,22 @@ class RaftHostTest {
         TestNode d1 = node("d1", Site.DR, "127.50.4.4", RaftSettings.LOOPBACK);
         l1.host.createLineage(new LineageSpec(LINEAGE1, List.of(l1.member(true, 1))));
         eventually("l1 leads", () -> l1.host.isLeader(LINEAGE1));
-        l1.host.seed(LINEAGE1, Seed.of(ClusterState.empty(), Command.EpochChange.first(E1, LINEAGE1, "x")));
-        d1.host.joinLineage(new LineageSpec(LINEAGE1, List.of(l1.member(true, 1), d1.member(false, 0))));
+        l1.host.seed(
+                LINEAGE1,
+                Seed.of(ClusterState.empty(), Command.EpochChange.first(E1, LINEAGE1, "x")));
+        d1.host.joinLineage(
+                new LineageSpec(LINEAGE1, List.of(l1.member(true, 1), d1.member(false, 0))));
         Member listener = d1.member(false, 0);
-l1.host.addMember(LINEAGE1, listener); write(l1, LINEAGE1, E1, new Command.PutMbr(Samples.mbr())); caughtUp(d1, l1, LINEAGE1);
+        l1.host.addMember(LINEAGE1, listener);
+        write(l1, LINEAGE1, E1, new Command.PutMbr(Samples.mbr()));
+        caughtUp(d1, l1, LINEAGE1);
 
-d1.kill(); Thread.sleep(RaftSettings.LOOPBACK.electionMax().multipliedBy(2)); // until it counts as silent
-        l4.host.joinLineage(new LineageSpec(LINEAGE1, List.of(l1.member(true, 1), listener, l4.member(false, 0))));
+        d1.kill();
+        Thread.sleep(
+                RaftSettings.LOOPBACK.electionMax().multipliedBy(2)); // until it counts as silent
+        l4.host.joinLineage(
+                new LineageSpec(
+                        LINEAGE1, List.of(l1.member(true, 1), listener, l4.member(false, 0))));
         l1.host.addMember(LINEAGE1, l4.member(false, 0));
 
         write(l1, LINEAGE1, E1, new Command.AuditNote("a", "after the change", ""));
