@@ -14,7 +14,8 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>cluster-node</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>owner-portal</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>io.holdfast</groupId><artifactId>site-grid</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>site-grid</artifactId><scope>test</scope>
+      <exclusions><exclusion><groupId>org.apache.ignite</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <!-- Newer than the Micronaut platform's, which brings JUnit 4. -->

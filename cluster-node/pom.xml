@@ -23,8 +23,9 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>catalog-replica</artifactId></dependency>
-    <!-- On no program's class path: it is copied to dist/grid, where the member of a pool finds it. -->
-    <dependency><groupId>io.holdfast</groupId><artifactId>site-grid</artifactId><scope>test</scope></dependency>
+    <!-- On no program's class path: it is copied to dist/grid, where the member of a pool finds it. Ignite's JDBC driver would break the tests' catalogs. -->
+    <dependency><groupId>io.holdfast</groupId><artifactId>site-grid</artifactId><scope>test</scope>
+      <exclusions><exclusion><groupId>org.apache.ignite</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http-server-netty</artifactId></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-jackson-databind</artifactId></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-management</artifactId></dependency>
@@ -108,10 +109,26 @@
             <goals><goal>copy-dependencies</goal></goals>
             <configuration>
               <outputDirectory>${project.build.directory}/dist/grid</outputDirectory>
-              <includeArtifactIds>site-grid,ignite-core,ignite-commons,ignite-binary-api,ignite-binary-impl,ignite-grid-unsafe,cache-api</includeArtifactIds>
+              <includeArtifactIds>site-grid</includeArtifactIds>
               <stripVersion>true</stripVersion>
-              <overWriteReleases>true</overWriteReleases>
               <overWriteSnapshots>true</overWriteSnapshots>
+            </configuration>
+          </execution>
+          <execution>
+            <id>ignite</id>
+            <phase>package</phase>
+            <goals><goal>copy</goal></goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}/dist/grid</outputDirectory>
+              <stripVersion>true</stripVersion>
+              <artifactItems>
+                <artifactItem><groupId>org.apache.ignite</groupId><artifactId>ignite-core</artifactId><version>${ignite.version}</version></artifactItem>
+                <artifactItem><groupId>org.apache.ignite</groupId><artifactId>ignite-commons</artifactId><version>${ignite.version}</version></artifactItem>
+                <artifactItem><groupId>org.apache.ignite</groupId><artifactId>ignite-binary-api</artifactId><version>${ignite.version}</version></artifactItem>
+                <artifactItem><groupId>org.apache.ignite</groupId><artifactId>ignite-binary-impl</artifactId><version>${ignite.version}</version></artifactItem>
+                <artifactItem><groupId>org.apache.ignite</groupId><artifactId>ignite-grid-unsafe</artifactId><version>${ignite.version}</version></artifactItem>
+                <artifactItem><groupId>javax.cache</groupId><artifactId>cache-api</artifactId><version>1.1.1</version></artifactItem>
+              </artifactItems>
             </configuration>
           </execution>
         </executions>
