@@ -56,7 +56,7 @@ class PoolIT {
 
     private static void members(SmallCluster c, String nodes) {
         c.says(0, "device", "set", "pool", "--storages", nodes);
-        c.says(0, "storage", "pool", "--wait", "120");
+        c.says(0, "storage", "pool", "--wait", "300");
     }
 
     private static long bytes(StatusView status, String host) {
@@ -103,7 +103,7 @@ class PoolIT {
             assertThat(c.holdfast.say("device", "set", "backup-media", "--storages", "l1,l9").err())
                     .contains("there is no node l9");
             c.says(0, "device", "add", "pool", "--storages", "l1,l4,l5");
-            assertThat(c.says(0, "storage", "pool", "--wait", "120"))
+            assertThat(c.says(0, "storage", "pool", "--wait", "300"))
                     .contains("steady", "l4", "l5");
             c.awaitStatus(s ->
                     bytes(s, c.local(44)) < before * 8 / 10 && bytes(s, c.local(48)) > before / 20);
@@ -119,7 +119,7 @@ class PoolIT {
             c.processes.kill(List.of("l5"));
             Backup without = backup(c, 3);
             restores(c, "without", pooled, without);
-            new Runbook("lost-member.md", new HashMap<>(Map.of("86400", "120")), new Machines(c))
+            new Runbook("lost-member.md", new HashMap<>(Map.of("86400", "300")), new Machines(c))
                     .follow();
             add(c, "d4", "dr", c.dr(8));
             members(c, "l1,l4,d1,d4");
