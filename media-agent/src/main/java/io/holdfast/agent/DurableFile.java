@@ -15,6 +15,9 @@ import java.util.Set;
 
 /** Small files that stand whole, old or new, after a loss of power. */
 public final class DurableFile {
+    /** The JDK copies what is written into native memory, and each thread keeps the largest such buffer. */
+    private static final int AT_ONCE = 256 << 10;
+
     private DurableFile() {}
 
     /** Temporary file, fsync, rename, fsync of the folder. Durable when this returns. */
@@ -39,9 +42,11 @@ public final class DurableFile {
                         temporary,
                         Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
                         attributes)) {
-            ByteBuffer buffer = ByteBuffer.wrap(bytes);
-            while (buffer.hasRemaining()) {
-                channel.write(buffer);
+            for (int done = 0; done < bytes.length; ) {
+                done +=
+                        channel.write(
+                                ByteBuffer.wrap(
+                                        bytes, done, Math.min(AT_ONCE, bytes.length - done)));
             }
             channel.force(true);
         }
