@@ -187,8 +187,9 @@ public final class FleetBench implements Callable<Integer> {
         List<List<ProcessHandle>> workers =
                 List.of(List.of(l1), List.of(d1), fleet.processes(Site.LOCAL));
         List<Duration> spent = workers.stream().map(FleetBench::processorTime).toList();
-        long half = await(local, due, clients / 2);
+        await(local, due, clients / 2);
         StatusView after = local.status();
+        long half = listed(after) - listed(before);
         figure(
                 "Before the loss, for each of %d backups: %.2f entries of the log; %.0f bytes in DR's store for %d of files; processor time in ms: %s at the leader, at DR's node, at the agent",
                 half,
@@ -315,6 +316,13 @@ public final class FleetBench implements Callable<Integer> {
         return InstantSource.system().instant().plusSeconds(65).truncatedTo(ChronoUnit.MINUTES);
     }
 
+    private static long listed(StatusView status) {
+        return status.catalogs().stream()
+                .filter(catalog -> catalog.site().equals(Site.LOCAL.word()))
+                .mapToLong(StatusView.CatalogState::pieces)
+                .sum();
+    }
+
     private static long bytesAtDr(StatusView status) {
         return status.stores().stream()
                 .filter(store -> store.site().equals(Site.DR.word()))
@@ -344,8 +352,8 @@ public final class FleetBench implements Callable<Integer> {
                 "" + PER_NETWORK);
     }
 
-    /** Until so many clients have a good backup since a moment, at the site that is asked. @return how many have */
-    private long await(NodeApi api, Instant since, int wanted)
+    /** Until so many clients have a good backup since a moment, at the site that is asked. */
+    private void await(NodeApi api, Instant since, int wanted)
             throws BenchFailed, InterruptedException {
         long done = 0;
         long moved = System.nanoTime();
@@ -376,7 +384,6 @@ public final class FleetBench implements Callable<Integer> {
                 tell(done + " of " + clients + " clients are backed up");
             }
         }
-        return done;
     }
 
     private void measure(Fleet fleet, FleetJobs jobs, Instant due, long lostMicros) {

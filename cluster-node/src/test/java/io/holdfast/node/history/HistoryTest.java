@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.standard.Job;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
@@ -190,6 +193,26 @@ class HistoryTest {
         int writes = local.writes;
         roundAfter(Duration.ofMinutes(10));
         assertThat(local.writes).as("a quiet leader writes nothing").isEqualTo(writes);
+    }
+
+    @Test
+    void theSumsOfADayOutliveItsJobsInTheRecord() throws Exception {
+        JobRecord good = cluster.markProtected(backUp(1));
+        leader.round();
+        for (int n = 0; n < ClusterState.MAX_JOBS; n++) {
+            Job later =
+                    new Job(
+                            Uuid7.of(Uuid7.epochMillis(good.id()) + 1 + n, 1, 1),
+                            Optional.empty(),
+                            good.job().pairs());
+            cluster.end(cluster.open(later, "restore", new UUID(7, n), ""), JobState.CANCELLED, "");
+        }
+        assertThat(cluster.state().job(good.id())).isEmpty();
+
+        leader.round();
+        newLeader().round();
+
+        assertThat(crit(Site.DR).total()).isEqualTo(new Outcomes(1, 1, 0, 0, 0, 0, 500));
     }
 
     @Test

@@ -137,7 +137,11 @@ class ClusterStateTest {
         assertThat(read.backedMicros(client)).contains(began);
         assertThat(read).isEqualTo(state);
         done(opened(30));
+        assertThat(state.openJobs()).extracting(JobRecord::id).containsExactly(id(30));
+        assertThat(ClusterState.parse(state.toBytes()).openJobs()).isEqualTo(state.openJobs());
         done(completed(30));
+        assertThat(state.openJobs()).isEmpty();
+        assertThat(state.unprotectedPieces()).extracting(JobRecord::id).containsExactly(id(30));
         assertThat(state.backedMicros(client).orElseThrow()).isGreaterThan(began);
         assertThat(ClusterState.parse(state.toBytes()).backedMicros(client))
                 .isEqualTo(state.backedMicros(client));
