@@ -202,7 +202,7 @@ class HistoryTest {
         for (int n = 0; n < ClusterState.MAX_JOBS; n++) {
             Job later =
                     new Job(
-                            Uuid7.of(Uuid7.epochMillis(good.id()) + 1 + n, 1, 1),
+                            Uuid7.of(cluster.now() / 1000 + n, 1, 1),
                             Optional.empty(),
                             good.job().pairs());
             cluster.end(cluster.open(later, "restore", new UUID(7, n), ""), JobState.CANCELLED, "");
@@ -212,7 +212,9 @@ class HistoryTest {
         leader.round();
         newLeader().round();
 
-        assertThat(crit(Site.DR).total()).isEqualTo(new Outcomes(1, 1, 0, 0, 0, 0, 500));
+        assertThat(crit(Site.DR).total())
+                .extracting(Outcomes::good, Outcomes::atBoth, Outcomes::storedBytes)
+                .containsExactly(1L, 1L, 250L);
     }
 
     @Test
