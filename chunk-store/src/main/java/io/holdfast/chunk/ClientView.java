@@ -428,12 +428,20 @@ public final class ClientView {
         var _ = frames.number(id); // pinned, also if it was put back just now
         List<ChunkId> children = Frame.parse(frame, 0, frame.length).children();
         // What was only sent may name anything: its children are no more known than before.
-        if (reached && !pooled && !children.isEmpty()) {
+        if (reached && (content || !pooled) && !children.isEmpty()) {
             synchronized (this) {
-                children.forEach(this::mayRead);
+                if (!pooled || !isWalked(place)) {
+                    children.forEach(this::mayRead);
+                }
             }
         }
         return frame;
+    }
+
+    /** Not so a node that this member lacked then: what that names is known only once somebody else has given it. */
+    private boolean isWalked(int place) throws IOException {
+        walk();
+        return place >= 0 && below.contains(place);
     }
 
     /** In a pool the reader has had most nodes from other members, so this one walks the pieces itself. */
@@ -446,8 +454,7 @@ public final class ClientView {
         if (!pooled) {
             return false;
         }
-        walk();
-        if (place >= 0 && below.contains(place)) {
+        if (isWalked(place)) {
             return true;
         }
         if (!content) {
