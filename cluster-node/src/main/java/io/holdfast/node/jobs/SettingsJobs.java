@@ -1,5 +1,8 @@
 package io.holdfast.node.jobs;
 
+import java.util.stream.Stream;
+import io.holdfast.standard.Site;
+import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.storage.Storage;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.Alarms;
@@ -277,10 +280,39 @@ final class SettingsJobs {
         }
         Identifier input =
                 JobPlanner.readOf(Identifier.parse(row.record().location()), row.piece());
-        Storage storage = peers.storage(lookup.physicalToRead(input, row.piece()).endpoint());
+        Endpoint near = lookup.physicalToRead(input, row.piece()).endpoint();
+        Optional<Endpoint> far =
+                Stream.of(Site.LOCAL, Site.DR)
+                        .flatMap(site -> Peers.storageAt(lookup, input, site).stream())
+                        .filter(at -> !at.equals(near))
+                        .findFirst();
+        return fetch(peers.storage(near), far.map(peers::storage), row.header());
+    }
+
+    /** A storage fetches nothing for a node: what is damaged there, or lies with a silent member of its pool, is read from afar. */
+    static SettingsPiece fetch(Storage near, Optional<Storage> far, ChunkId piece)
+            throws RemoteException {
+        try {
+            return fetch(near, piece);
+        } catch (RemoteException.Refused e) {
+            if (far.isEmpty()
+                    || e.code() != ErrorDetail.Code.NOT_FOUND
+                            && e.code() != ErrorDetail.Code.CORRUPT) {
+                throw e;
+            }
+            try {
+                return fetch(far.get(), piece);
+            } catch (RemoteException too) {
+                e.addSuppressed(too);
+                throw e;
+            }
+        }
+    }
+
+    private static SettingsPiece fetch(Storage storage, ChunkId piece) throws RemoteException {
         StorageSession session = storage.replicate(UUID.randomUUID());
         try {
-            byte[] header = storage.read(session, row.header());
+            byte[] header = storage.read(session, piece);
             byte[] root = storage.read(session, child(header));
             return SettingsPiece.newBuilder()
                     .setHeader(ByteString.copyFrom(header))
