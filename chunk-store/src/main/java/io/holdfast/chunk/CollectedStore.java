@@ -40,6 +40,9 @@ public interface CollectedStore extends ChunkStore {
     /** Frames known to be damaged, and not sent again since. Costs no more than there are damaged ones. */
     long damagedFrames();
 
+    /** Frames that were found damaged, also those that were put back since: it grows with each new one. */
+    long damageFound();
+
     /**
      * Looks whether the packs are still there, which reading through files that are open does not show.
      * Frames of a pack that was removed or cut count as damaged from then on; one that was replaced is

@@ -417,6 +417,11 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     @Override
+    public long damageFound() {
+        return index.damaged().cardinality();
+    }
+
+    @Override
     public Collected collected() {
         return collector.collected();
     }

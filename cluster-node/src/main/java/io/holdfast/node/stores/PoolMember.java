@@ -197,6 +197,19 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
     }
 
     @Override
+    public Set<ChunkId> stored() {
+        return StoreCare.stored(record.get(), own, site);
+    }
+
+    @Override
+    public Set<ChunkId> spare() {
+        return record.get().expiries().stream()
+                .filter(expiry -> expiry.isAt(site) && !expiry.isEverywhere())
+                .map(Expiry::header)
+                .collect(Collectors.toSet());
+    }
+
+    @Override
     public void close() {
         grid.close();
         leveller.close();

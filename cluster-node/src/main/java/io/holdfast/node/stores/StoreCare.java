@@ -1,5 +1,6 @@
 package io.holdfast.node.stores;
 
+import com.google.common.collect.Sets;
 import io.holdfast.node.record.Pools;
 import io.holdfast.replication.pool.Leveller;
 import io.holdfast.chunk.ChunkId;
@@ -68,7 +69,12 @@ public final class StoreCare implements AutoCloseable {
                         clock);
         this.verifier =
                 new Verifier(
-                        store, mender, () -> expected(log.state(), own, site, store.incarnation()));
+                        store,
+                        mender,
+                        () ->
+                                Sets.union(
+                                        expected(log.state(), own, site, store.incarnation()),
+                                        leveller.expected()));
         shipping.tells(() ->
                 Stream.of(
                                 store.failure().stream().map(Verifier::failed),
@@ -118,6 +124,18 @@ public final class StoreCare implements AutoCloseable {
             return Optional.empty();
         }
         return Optional.of(pieces(state, own, site, JobRecord::isProtected));
+    }
+
+    /** As {@link #proven}, and the pieces that were made at this site: in a pool each member has a share of them. */
+    static Set<ChunkId> stored(ClusterState state, Endpoint own, Site site) {
+        if (!state.isSeeded()) {
+            return Set.of();
+        }
+        return pieces(
+                state,
+                own,
+                site,
+                job -> job.isProtected() || job.isUnprotectedPiece() && job.epoch().site() == site);
     }
 
     /**

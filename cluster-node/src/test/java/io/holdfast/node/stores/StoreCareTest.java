@@ -47,6 +47,18 @@ class StoreCareTest {
     }
 
     @Test
+    void theSiteThatHasMadeAPieceShouldHaveItBeforeItIsProtected() {
+        ChunkId both = protectedPiece(1).pieceHeader().orElseThrow();
+        ChunkId made =
+                cluster.complete(cluster.backup(TestCluster.CRIT, 2), 3)
+                        .pieceHeader()
+                        .orElseThrow();
+        Endpoint atDr = cluster.lookup().at(STORAGE, Site.DR).orElseThrow();
+        assertThat(StoreCare.stored(cluster.state(), STORAGE, Site.LOCAL)).containsOnly(both, made);
+        assertThat(StoreCare.stored(cluster.state(), atDr, Site.DR)).containsOnly(both);
+    }
+
+    @Test
     void withoutARecordNothingIsKnown() {
         assertThat(StoreCare.proven(ClusterState.empty(), STORAGE, Site.LOCAL)).isEmpty();
     }

@@ -81,8 +81,13 @@ final class Fetching implements AutoCloseable {
 
     /** A PIECE frame of this store, where it can be read and is wanted. */
     Optional<PieceHeader> wanted(ChunkId piece) throws IOException {
+        return header(store, piece).filter(wanted);
+    }
+
+    /** A PIECE frame of a store, where it can be read. */
+    static Optional<PieceHeader> header(ChunkStore store, ChunkId piece) throws IOException {
         try {
-            return Optional.of(PieceHeader.parse(store.read(piece))).filter(wanted);
+            return Optional.of(PieceHeader.parse(store.read(piece)));
         } catch (StoreException.Corrupt | StoreException.Missing e) {
             return Optional.empty(); // swept; or known to be damaged from now on, and mended
         }

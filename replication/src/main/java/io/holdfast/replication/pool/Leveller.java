@@ -39,7 +39,6 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -78,39 +77,17 @@ public final class Leveller implements Pooling, AutoCloseable {
 
     private final Map<String, Integer> silences = new ConcurrentHashMap<>();
     private volatile Map<String, PoolStanding> heard = Map.of();
-    private volatile Result result = Result.NONE;
+    private volatile Found result = Found.NONE;
     private volatile boolean healing;
 
     /** Set by a mark that has brought nodes: chunks may have been hidden below them. */
     private volatile boolean lookAgain;
 
     // Of the thread that makes the passes.
-    private final Map<String, Cursor> cursors = new HashMap<>();
+    private final Map<String, MemberClient.Cursor> cursors = new HashMap<>();
     private final FrameSet seen = new FrameSet();
     private long seenAt;
     private long provenAt = System.nanoTime() - MOST_REST.toNanos();
-
-    private record Cursor(UUID store, LogPosition after) {}
-
-    /**
-     * What the last pass has found.
-     *
-     * @param pool its {@link PoolStanding#mark}
-     * @param through up to here this member has its share of the pieces in its log, but for {@code skipped}
-     * @param problem why it is not level; empty when it is
-     */
-    private record Result(
-            String pool,
-            LogPosition through,
-            Set<ChunkId> skipped,
-            boolean drained,
-            String problem) {
-        static final Result NONE = new Result("", LogPosition.START, Set.of(), false, "");
-
-        static Result failed(String of, String why) {
-            return new Result(of, LogPosition.START, Set.of(), false, why);
-        }
-    }
 
     /** How far it is, and of which of its pieces it has its share. */
     record Now(PoolStanding standing, Predicate<ChunkStore.Tailed> whole) {}
@@ -216,12 +193,12 @@ public final class Leveller implements Pooling, AutoCloseable {
 
     Now now() {
         String mark = record.pool().map(PoolStanding::mark).orElse("");
-        Result last = result;
+        Found last = result;
         boolean looked = last.pool().equals(mark) && !mark.isEmpty();
         boolean hurt =
                 healing
                         || looked && !last.problem().isEmpty()
-                        || store.damagedFrames() > 0
+                        || hasNewDamage(last)
                         || store.failure().isPresent();
         boolean level = looked && !hurt;
         return new Now(
@@ -230,7 +207,13 @@ public final class Leveller implements Pooling, AutoCloseable {
                 piece ->
                         level
                                 && piece.after().compareTo(last.through()) <= 0
+                                && piece.damage().isEmpty()
                                 && !last.skipped().contains(piece.id()));
+    }
+
+    /** Only a look at all pieces tells whether one of them needs a damaged frame. */
+    private boolean hasNewDamage(Found since) {
+        return store.damagedFrames() > 0 && store.damageFound() != since.damage();
     }
 
     /** What is wrong with the pool as this member sees it, a sentence each. Of a silent one, only the first other one tells. */
@@ -240,21 +223,11 @@ public final class Leveller implements Pooling, AutoCloseable {
             return List.of();
         }
         List<String> sentences = new ArrayList<>();
-        List<String> nodes = pool.get().map().nodes();
-        List<String> silent =
-                nodes.stream()
-                        .filter(node -> silences.getOrDefault(node, 0) >= SILENT_AFTER)
-                        .toList();
-        if (pool.get().members().stream()
-                .map(PoolMap.Member::node)
-                .filter(node -> silences.getOrDefault(node, 0) < SILENT_AFTER)
-                .findFirst()
-                .equals(Optional.of(self))) {
-            silent.forEach(node ->
-                    sentences.add(
-                            "storage "
-                                    + node
-                                    + " of its pool does not answer. The others take new backups; its chunks are read from the other site. Start it, or take it out of the device's storages"));
+        for (String node : PoolStanding.toldBy(self, pool.get(), this::isSilent)) {
+            sentences.add(
+                    "storage "
+                            + node
+                            + " of its pool does not answer. The others take new backups; its chunks are read from the other site. Start it, or take it out of the device's storages");
         }
         if (!result.problem().isEmpty()) {
             sentences.add("storage " + self + " of its pool " + result.problem());
@@ -265,6 +238,10 @@ public final class Leveller implements Pooling, AutoCloseable {
                             + " of its pool lacks chunks; they are put back from the other site");
         }
         return sentences;
+    }
+
+    private boolean isSilent(String node) {
+        return silences.getOrDefault(node, 0) >= SILENT_AFTER;
     }
 
     /** Why nothing may be swept, as far as was heard last. */
@@ -291,8 +268,18 @@ public final class Leveller implements Pooling, AutoCloseable {
     @Override
     public boolean mayTell(ChunkId chunk) {
         return pool().map(pool -> pool.map().owner(chunk.prefix(), Set.of()).node())
-                .map(owner -> owner.equals(self) || silences.getOrDefault(owner, 0) >= SILENT_AFTER)
+                .map(owner -> owner.equals(self) || isSilent(owner))
                 .orElse(true);
+    }
+
+    /** The PIECE frames of which it should have a share by now: those that the record names, and older ones that it has. */
+    public Set<ChunkId> expected() {
+        if (pool().filter(pool -> pool.map().nodes().contains(self)).isEmpty()) {
+            return Set.of();
+        }
+        Set<ChunkId> pieces = record.ended().wantedIn(store, clock.instant());
+        pieces.addAll(record.stored());
+        return pieces;
     }
 
     // ---------------------------------------------------------------- marks
@@ -317,7 +304,7 @@ public final class Leveller implements Pooling, AutoCloseable {
         try (Fetching fetching =
                 new Fetching(
                         store,
-                        new Paced(pool),
+                        supply(pool, far, () -> healing = true),
                         piece -> over.wants(piece, clock.instant()),
                         share(pool),
                         new FrameSet())) {
@@ -325,8 +312,7 @@ public final class Leveller implements Pooling, AutoCloseable {
                 MemberClient client = dial.apply(member);
                 Set<ChunkId> whole = new HashSet<>();
                 var _ =
-                        pages(
-                                client,
+                        client.pages(
                                 null,
                                 page -> {
                                     fetching.pull(client, page.pieces(), true);
@@ -353,32 +339,13 @@ public final class Leveller implements Pooling, AutoCloseable {
         return new Shared(share(pool), confirmed.keySet());
     }
 
+    private Paced supply(PoolResource pool, Mender.Other beyond, Runnable onLack) {
+        return new Paced(
+                record, pool, near, beyond, onLack, this::rest, new Pace(System::nanoTime));
+    }
+
     private Predicate<ChunkId> share(PoolResource pool) {
         return id -> pool.goal().isOwner(self, id.prefix());
-    }
-
-    private interface Pages {
-        void accept(MemberClient.Page page) throws IOException;
-    }
-
-    /** Lists a member's pieces, from the start where its store is another one than the cursor's. */
-    private static Cursor pages(MemberClient client, @Nullable Cursor from, Pages each)
-            throws IOException {
-        Cursor at = from;
-        while (true) {
-            MemberClient.Page page =
-                    client.page(
-                            at == null ? LogPosition.START : at.after(), MemberClient.MAX_PIECES);
-            if (at != null && !at.store().equals(page.store())) {
-                at = null;
-                continue;
-            }
-            each.accept(page);
-            at = new Cursor(page.store(), page.after());
-            if (page.pieces().size() < MemberClient.MAX_PIECES) {
-                return at;
-            }
-        }
     }
 
     // ---------------------------------------------------------------- rounds
@@ -470,25 +437,28 @@ public final class Leveller implements Pooling, AutoCloseable {
     boolean pass() {
         Optional<PoolResource> known = pool().filter(pool -> pool.goal().nodes().contains(self));
         if (known.isEmpty()) {
-            result = Result.NONE;
+            result = Found.NONE;
             healing = false;
             return true;
         }
         PoolResource pool = known.get();
         String mark = PoolStanding.mark(pool);
-        Result before = result;
-        if (!before.pool().equals(mark) || !before.problem().isEmpty() || lookAgain) {
+        Found before = result;
+        if (!before.pool().equals(mark)
+                || !before.problem().isEmpty()
+                || lookAgain
+                || hasNewDamage(before)) {
             lookAgain = false;
-            before = Result.NONE;
+            before = Found.NONE;
             cursors.clear();
             seen.clear();
         }
 
-        Result now;
+        Found now;
         try (Fetching fetching =
                 new Fetching(
                         store,
-                        new Paced(pool),
+                        supply(pool, far, () -> healing = true),
                         piece -> record.ended().wants(piece, clock.instant()),
                         share(pool),
                         seen)) {
@@ -501,10 +471,10 @@ public final class Leveller implements Pooling, AutoCloseable {
                         pool.goal());
             }
         } catch (InterruptedIOException e) {
-            result = Result.NONE;
+            result = Found.NONE;
             return true;
         } catch (IOException | RuntimeException e) {
-            now = Result.failed(mark, "cannot fetch its share: " + e.getMessage());
+            now = Found.failed(mark, "cannot fetch its share: " + e.getMessage());
         }
         if (!now.problem().isEmpty()
                 && !now.problem().equals(result.problem())
@@ -516,19 +486,24 @@ public final class Leveller implements Pooling, AutoCloseable {
         return now.problem().isEmpty();
     }
 
-    private Result pass(PoolResource pool, Result before, Fetching fetching) throws IOException {
+    private Found pass(PoolResource pool, Found before, Fetching fetching) throws IOException {
         String mark = PoolStanding.mark(pool);
         boolean first = before.pool().isEmpty();
+        long damage = first ? store.damageFound() : before.damage();
         long generation = store.frames(UUID.randomUUID()).generation();
         if (generation != seenAt) {
             seen.clear(); // what was found may be a fossil by now, or damaged
             seenAt = generation;
         }
 
+        // Who is to go may be silent, and the only one that has a piece.
+        boolean parting = pool.members().size() > pool.goal().members().size();
         Set<ChunkId> proven = Set.of();
-        if (first || System.nanoTime() - provenAt > MOST_REST.toNanos()) {
+        if (first
+                || !pool.leaving().isEmpty()
+                || System.nanoTime() - provenAt > MOST_REST.toNanos()) {
             provenAt = System.nanoTime();
-            proven = record.proven();
+            proven = parting ? record.stored() : record.proven();
         }
         // In this order: who is quiet has part in no piece that is not listed afterwards.
         Map<String, PoolStanding> leavers = pool.leaving().isEmpty() ? Map.of() : listen(pool);
@@ -555,44 +530,93 @@ public final class Leveller implements Pooling, AutoCloseable {
                             || !leavers.containsKey(member.node())
                                     && pool.leaving().contains(member);
         }
+        if (pool.isJoining(self) && cursors.isEmpty()) {
+            return Found.failed(
+                    mark,
+                    "cannot fetch its share: none of "
+                            + String.join(", ", pool.map().nodes())
+                            + " answers. Start one of them, if need be with a new store");
+        }
         if (again) {
             seen.clear();
         }
-        Result walked =
+        Found walked =
                 walk(
                         pool,
-                        again ? Result.NONE : before,
+                        again ? Found.NONE : before,
                         fetching,
                         first && everybody && pool.isJoining(self) ? listed::contains : _ -> true);
         if (!walked.problem().isEmpty()) {
             return walked;
         }
         long gone = 0;
-        for (ChunkId piece : everybody ? proven : Set.<ChunkId>of()) {
+        for (ChunkId piece : everybody || parting ? proven : Set.<ChunkId>of()) {
             gone += store.holds(piece) ? 0 : 1;
         }
-        return gone > 0
-                ? Result.failed(
-                        mark,
-                        "lacks "
-                                + gone
-                                + " of the pieces that the record proves to be there, as do the others. The other site sends them to a pool of new stores; else: holdfast verify --heal")
-                : new Result(mark, walked.through(), walked.skipped(), quiet, "");
+        if (gone > 0) {
+            return Found.failed(
+                    mark,
+                    "lacks "
+                            + gone
+                            + " of the pieces that the record proves to be there"
+                            + (everybody
+                                    ? ", as do the others. The other site sends them to a pool of new stores"
+                                    : ". Start the members that do not answer")
+                            + "; else: holdfast verify --heal, and end those that it still names: holdfast expire --help");
+        }
+        if (first && parting) {
+            takeSpare(pool);
+        }
+        return new Found(mark, walked.through(), walked.skipped(), quiet, damage, "");
+    }
+
+    /** Takes its share of {@link PoolRecord#spare} pieces, as far as members give it: they may have been swept in part. */
+    private void takeSpare(PoolResource pool) throws IOException {
+        Set<ChunkId> spare = record.spare();
+        if (spare.isEmpty()) {
+            return;
+        }
+        try (Fetching fetching =
+                new Fetching(
+                        store,
+                        supply(pool, (_, _) -> {}, () -> {}),
+                        piece -> spare.contains(piece.id()),
+                        share(pool),
+                        new FrameSet())) {
+            for (String node : cursors.keySet()) {
+                MemberClient client = dial.apply(pool.member(node).orElseThrow());
+                var _ =
+                        client.pages(
+                                null,
+                                page ->
+                                        fetching.pull(
+                                                client,
+                                                page.pieces().stream()
+                                                        .filter(spare::contains)
+                                                        .toList(),
+                                                true));
+            }
+            for (ChunkId id : spare) {
+                Optional<PieceHeader> piece = fetching.wanted(id);
+                if (piece.isPresent()) {
+                    fetching.complete(piece.get());
+                }
+            }
+        }
     }
 
     /** @return whether the member has answered */
     private boolean pull(
             PoolMap.Member member, Fetching fetching, boolean all, Consumer<List<ChunkId>> listed)
             throws IOException {
-        if (silences.getOrDefault(member.node(), 0) >= SILENT_AFTER) {
+        if (isSilent(member.node())) {
             return false;
         }
         MemberClient client = dial.apply(member);
         try {
             cursors.put(
                     member.node(),
-                    pages(
-                            client,
+                    client.pages(
                             cursors.get(member.node()),
                             page -> {
                                 listed.accept(page.pieces());
@@ -607,8 +631,8 @@ public final class Leveller implements Pooling, AutoCloseable {
     }
 
     /** Completes the pieces that have come since, and those that were not wanted then. */
-    private Result walk(
-            PoolResource pool, Result before, Fetching fetching, Predicate<ChunkId> isOfPool)
+    private Found walk(
+            PoolResource pool, Found before, Fetching fetching, Predicate<ChunkId> isOfPool)
             throws IOException {
         String mark = PoolStanding.mark(pool);
         List<ChunkStore.Tailed> fresh = store.pieces(before.through(), Integer.MAX_VALUE);
@@ -628,7 +652,7 @@ public final class Leveller implements Pooling, AutoCloseable {
                 continue;
             }
             if (!isOfPool.test(id)) {
-                return Result.failed(
+                return Found.failed(
                         mark,
                         "has piece "
                                 + piece.get().record().piece()
@@ -637,7 +661,7 @@ public final class Leveller implements Pooling, AutoCloseable {
             fetching.complete(piece.get());
         }
         if (fetching.lacking > 0) {
-            return Result.failed(
+            return Found.failed(
                     mark,
                     "lacks "
                             + fetching.lacking
@@ -646,45 +670,13 @@ public final class Leveller implements Pooling, AutoCloseable {
                             + (fetching.why.isEmpty() ? "" : " (" + fetching.why + ")")
                             + ". If they are lost for good, end such pieces: holdfast expire --help");
         }
-        return new Result(
+        return new Found(
                 mark,
                 fresh.isEmpty() ? before.through() : fresh.getLast().after(),
                 skipped,
                 false,
+                0,
                 "");
-    }
-
-    /** Where one pass gets its frames, and how fast. It ends when the pool is another one. */
-    private final class Paced implements Fetching.Supply {
-        private final PoolResource pool;
-        private final Pace pace = new Pace(System::nanoTime);
-
-        Paced(PoolResource pool) {
-            this.pool = pool;
-        }
-
-        @Override
-        public Mender.Other near() {
-            return near;
-        }
-
-        @Override
-        public Mender.Other far() {
-            return far;
-        }
-
-        @Override
-        public void lacks() {
-            healing = true;
-        }
-
-        @Override
-        public void pace(int bytes) throws InterruptedIOException {
-            long nanos = bytes == 0 ? 0 : pace.take(bytes, record.moveRate());
-            if (!rest(nanos) || !record.pool().equals(Optional.of(pool))) {
-                throw new InterruptedIOException("the storage stops, or its pool has changed");
-            }
-        }
     }
 
     @Override

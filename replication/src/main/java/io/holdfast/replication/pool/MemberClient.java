@@ -1,5 +1,6 @@
 package io.holdfast.replication.pool;
 
+import org.jspecify.annotations.Nullable;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.storage.StoredPiece;
 import io.holdfast.chunk.PieceHeader;
@@ -126,6 +127,30 @@ public final class MemberClient {
                     new LogPosition(reply.getAfterPack(), reply.getAfterOffset()));
         } catch (StatusRuntimeException | FormatException e) {
             throw Errors.of(e);
+        }
+    }
+
+    /** How far a store's pieces were listed. */
+    record Cursor(UUID store, LogPosition after) {}
+
+    interface Pages {
+        void accept(Page page) throws IOException;
+    }
+
+    /** Lists its pieces, from the start where its store is another one than the cursor's. */
+    Cursor pages(@Nullable Cursor from, Pages each) throws IOException {
+        Cursor at = from;
+        while (true) {
+            Page page = page(at == null ? LogPosition.START : at.after(), MAX_PIECES);
+            if (at != null && !at.store().equals(page.store())) {
+                at = null;
+                continue;
+            }
+            each.accept(page);
+            at = new Cursor(page.store(), page.after());
+            if (page.pieces().size() < MAX_PIECES) {
+                return at;
+            }
         }
     }
 

@@ -1,5 +1,9 @@
 package io.holdfast.replication.pool;
 
+import java.util.HashSet;
+import java.io.UncheckedIOException;
+import java.io.IOException;
+import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.gc.EndedJobs;
@@ -26,6 +30,12 @@ public interface PoolRecord {
     /** The PIECE frames that its site was seen to have. */
     Set<ChunkId> proven();
 
+    /** These, and those of the backups that were made at its site and are not known to be at another. */
+    Set<ChunkId> stored();
+
+    /** The PIECE frames that have expired at its site alone: that keeps them for as long as the other site is not seen to. */
+    Set<ChunkId> spare();
+
     /**
      * Pieces that are no roots.
      *
@@ -39,6 +49,21 @@ public interface PoolRecord {
                     && (isLocked(piece, now)
                             || !expired.contains(piece.id())
                                     && !jobs.disown(piece.job(), piece.id()));
+        }
+
+        /** Those of a store's pieces, in a new set. */
+        Set<ChunkId> wantedIn(ChunkStore store, Instant now) {
+            Set<ChunkId> pieces = new HashSet<>();
+            try {
+                for (ChunkStore.Tailed piece : store.pieces()) {
+                    Fetching.header(store, piece.id())
+                            .filter(header -> wants(header, now))
+                            .ifPresent(_ -> pieces.add(piece.id()));
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e.getMessage(), e);
+            }
+            return pieces;
         }
 
         private static boolean isLocked(PieceHeader piece, Instant now) {

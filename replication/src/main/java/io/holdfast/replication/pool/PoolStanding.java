@@ -1,5 +1,6 @@
 package io.holdfast.replication.pool;
 
+import java.util.function.Predicate;
 import io.holdfast.chunk.Frame;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
@@ -53,6 +54,17 @@ public record PoolStanding(String pool, boolean level, boolean drained, boolean 
                 .filter(heard::containsKey)
                 .map(heard::get)
                 .allMatch(one -> one.pool.equals(mark) && one.writers == 0);
+    }
+
+    /** The silent members of which one tells people: none, unless it is the first that answers. */
+    static List<String> toldBy(String node, PoolResource pool, Predicate<String> isSilent) {
+        boolean first =
+                pool.members().stream()
+                        .map(PoolMap.Member::node)
+                        .filter(isSilent.negate())
+                        .limit(1)
+                        .anyMatch(node::equals);
+        return first ? pool.map().nodes().stream().filter(isSilent).toList() : List.of();
     }
 
     /** Why no member may mark or sweep now; empty when all may. */

@@ -259,4 +259,14 @@ final class SimMember implements PoolRecord, PoolSeat {
     public Set<ChunkId> proven() {
         return Set.of();
     }
+
+    @Override
+    public Set<ChunkId> stored() {
+        return Set.of();
+    }
+
+    @Override
+    public Set<ChunkId> spare() {
+        return Set.of();
+    }
 }

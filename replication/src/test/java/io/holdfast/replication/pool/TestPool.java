@@ -1,5 +1,9 @@
 package io.holdfast.replication.pool;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import java.io.RandomAccessFile;
+import java.nio.file.DirectoryStream;
+import java.nio.charset.StandardCharsets;
 import io.holdfast.replication.ship.TestFrames;
 import io.grpc.Channel;
 import io.holdfast.agent.Alarms;
@@ -81,6 +85,12 @@ final class TestPool implements AutoCloseable {
     final Map<ChunkId, byte[]> otherSite = new ConcurrentHashMap<>();
 
     final Set<ChunkId> expired = ConcurrentHashMap.newKeySet();
+
+    /** The pieces that the record names as made at this site. */
+    final Set<ChunkId> stored = ConcurrentHashMap.newKeySet();
+
+    /** Those of the expired that the other site keeps. */
+    final Set<ChunkId> spare = ConcurrentHashMap.newKeySet();
 
     /** As the leader has it. */
     volatile PoolResource record;
@@ -197,6 +207,35 @@ final class TestPool implements AutoCloseable {
         @Override
         public Set<ChunkId> proven() {
             return Set.of();
+        }
+
+        @Override
+        public Set<ChunkId> stored() {
+            return Set.copyOf(stored);
+        }
+
+        @Override
+        public Set<ChunkId> spare() {
+            return Set.copyOf(spare);
+        }
+
+        /** Changes the last byte of a frame on the disk, and lets the store notice. */
+        void rot(byte[] frame) throws IOException {
+            String sought = new String(frame, StandardCharsets.ISO_8859_1);
+            try (DirectoryStream<Path> packs =
+                    Files.newDirectoryStream(
+                            folder.resolve(node + "-" + disk + "/packs"), "*.pack")) {
+                for (Path pack : packs) {
+                    int at = Files.readString(pack, StandardCharsets.ISO_8859_1).indexOf(sought);
+                    if (at >= 0) {
+                        try (RandomAccessFile file = new RandomAccessFile(pack.toFile(), "rw")) {
+                            file.seek(at + frame.length - 1);
+                            file.write(~frame[frame.length - 1]);
+                        }
+                    }
+                }
+            }
+            assertThatThrownBy(() -> store.read(Frame.id(frame))).hasMessageContaining("damaged");
         }
 
         /** A mark and a sweep, with no grace, and whatever its node would pin. @return what the mark has said */

@@ -1,0 +1,36 @@
+package io.holdfast.replication.pool;
+
+import io.holdfast.agent.piece.Pace;
+import io.holdfast.chunk.Mender;
+import io.holdfast.standard.PoolResource;
+import java.io.InterruptedIOException;
+import java.util.Optional;
+import java.util.function.LongPredicate;
+
+/**
+ * Where one pass gets its frames, and how fast. It ends when the pool is another one.
+ *
+ * @param rest waits for so many nanoseconds; false when the storage stops
+ */
+record Paced(
+        PoolRecord record,
+        PoolResource pool,
+        Mender.Other near,
+        Mender.Other far,
+        Runnable onLack,
+        LongPredicate rest,
+        Pace rate)
+        implements Fetching.Supply {
+    @Override
+    public void lacks() {
+        onLack.run();
+    }
+
+    @Override
+    public void pace(int bytes) throws InterruptedIOException {
+        long nanos = bytes == 0 ? 0 : rate.take(bytes, record.moveRate());
+        if (!rest.test(nanos) || !record.pool().equals(Optional.of(pool))) {
+            throw new InterruptedIOException("the storage stops, or its pool has changed");
+        }
+    }
+}

@@ -1,0 +1,196 @@
+package io.holdfast.replication.pool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.Verifier;
+import io.holdfast.chunk.gc.GcEffect;
+import io.holdfast.replication.ship.TestFrames;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Members die, come back empty and rot at the worst moment. At first a is all there is. */
+@Tag("slow")
+class PoolBadLuckTest {
+    @TempDir Path folder;
+    private TestPool pool;
+    private final TestFrames.Piece piece = TestFrames.piece(1, 30, 200);
+
+    @BeforeEach
+    void start() throws IOException {
+        pool = new TestPool(folder, "a", "b", "c");
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        pool.close();
+    }
+
+    private void become(String... nodes) {
+        pool.wish(nodes);
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("steady");
+    }
+
+    private byte[] chunkOf(String node) {
+        return piece.chunks().stream()
+                .filter(frame -> pool.record.map().isOwner(node, Frame.id(frame).prefix()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private void newDisk(String node) throws IOException {
+        pool.at(node).kill();
+        pool.at(node).disk++;
+        pool.at(node).start();
+    }
+
+    @Test
+    void aNewStoreDoesNotTakeOverFromOneThatItHasNeverHeard() throws IOException {
+        pool.backUp(piece);
+        pool.at("a").kill();
+        pool.wish("b");
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("moving");
+        assertThat(pool.at("b").leveller.sentences()).anyMatch(s -> s.contains("none of a"));
+
+        pool.at("a").start();
+        become("b");
+        pool.restores(piece);
+    }
+
+    @Test
+    void aSilentMemberIsNotLetGoWithABackupThatOnlyItHas() throws IOException {
+        become("a", "b");
+        pool.at("b").kill();
+        pool.stored.add(pool.backUp(piece));
+        pool.at("a").kill();
+        pool.at("b").start();
+        pool.wish("b");
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("moving");
+        assertThat(pool.at("b").leveller.sentences()).anyMatch(s -> s.contains("lacks 1 of"));
+
+        pool.at("a").start();
+        become("b");
+        pool.restores(piece);
+    }
+
+    @Test
+    void norWhenItHasTakenThatBackupWhileItWasLeaving() throws IOException {
+        become("a", "b");
+        pool.at("b").kill();
+        try (TestPool.Job job = pool.begin(piece, List.of())) {
+            pool.at("b").start();
+            pool.wish("b");
+            pool.settle();
+            assertThat(pool.record.state()).isEqualTo("draining");
+            job.send(piece.below());
+            assertThat(job.commit(piece)).isEmpty();
+        }
+        pool.stored.add(Frame.id(piece.header()));
+        pool.at("a").kill();
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("draining");
+
+        pool.stored.clear(); // an operator has ended it
+        become("b");
+    }
+
+    /** The other site may have lost it. Then no mark lets it go here, and no move must. */
+    @Test
+    void whatHasExpiredAtThisSiteAloneMovesAlong() throws IOException {
+        ChunkId header = pool.backUp(piece);
+        pool.expired.add(header);
+        pool.spare.add(header);
+        become("b", "c");
+        pool.at("a").kill();
+        pool.restores(piece);
+
+        newDisk("c");
+        become("b"); // nobody waits for it
+        pool.collect();
+        assertThat(pool.at("b").store.inventory()).isEmpty();
+    }
+
+    @Test
+    void rotStopsAPoolOnlyWhileABackupNeedsTheChunk() throws IOException {
+        become("a", "b");
+        ChunkId header = pool.backUp(piece);
+        pool.settle();
+        pool.at("b").rot(chunkOf("b"));
+        assertThat(pool.at("b").leveller.standing().level()).isFalse();
+        pool.settle();
+        assertThat(pool.at("a").collect()).isInstanceOf(GcEffect.Wait.class);
+
+        pool.expired.add(header);
+        pool.settle();
+        pool.collect();
+        assertThat(pool.at("a").chunks()).isZero();
+        become("a", "b", "c");
+    }
+
+    @Test
+    void aRestoreGoesOnBelowANodeThatOnlyTheOtherSiteHasWhole() throws IOException {
+        become("a", "b");
+        pool.backUp(piece);
+        pool.ship(piece);
+        pool.at("b").kill();
+        pool.at("a").rot(piece.node());
+        pool.restores(piece);
+    }
+
+    @Test
+    void aRestoreGoesOnAtAMemberThatHasMissedThePiece() throws IOException {
+        become("a", "b");
+        pool.at("b").kill();
+        pool.backUp(piece);
+        pool.ship(piece);
+        pool.otherSite.put(Frame.id(piece.header()), piece.header());
+        pool.at("a").kill();
+        pool.at("b").start();
+        pool.restores(piece);
+    }
+
+    @Test
+    void aMemberThatHasLostItsShareIsNotVerifiedAsWhole() throws Exception {
+        become("a", "b");
+        ChunkId header = pool.backUp(piece);
+        assertThat(verify("b").pieces()).isEmpty();
+
+        newDisk("b");
+        pool.stored.add(header);
+        assertThat(verify("b").pieces()).containsExactly(header);
+
+        pool.stored.clear(); // the record has forgotten its job
+        pool.settle();
+        assertThat(verify("b").pieces()).containsExactly(header);
+        assertThat(verify("a").pieces()).isEmpty();
+
+        pool.expired.add(header);
+        assertThat(verify("b").pieces()).isEmpty();
+    }
+
+    private Verifier.Progress verify(String node) throws InterruptedException {
+        TestPool.Member member = pool.at(node);
+        Mender mender = new Mender(member.store, member.leveller.sources());
+        try (Verifier verifier = new Verifier(member.store, mender, member.leveller::expected)) {
+            UUID run = UUID.randomUUID();
+            Verifier.Progress now;
+            while (!(now = verifier.verify(run, List.of(), false).orElseThrow()).ended()) {
+                Thread.sleep(5);
+            }
+            assertThat(now.problem()).isEmpty();
+            return now;
+        }
+    }
+}
