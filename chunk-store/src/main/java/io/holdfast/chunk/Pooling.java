@@ -1,5 +1,6 @@
 package io.holdfast.chunk;
 
+import io.holdfast.chunk.gc.FrameSet;
 import java.util.Optional;
 import io.holdfast.chunk.gc.EndedJobs;
 import java.io.IOException;
@@ -57,6 +58,8 @@ public interface Pooling {
      *
      * @param handedOver PIECE frames of which every other member was just seen to have its share. Below these, chunks do not stay
      *     for which {@code owns} is false
+     * @param kept frames below pieces that the store has had no room for: they stay, with all that they reach
      */
-    record Shared(Predicate<ChunkId> owns, Set<ChunkId> handedOver) implements Marking {}
+    record Shared(Predicate<ChunkId> owns, Set<ChunkId> handedOver, FrameSet kept)
+            implements Marking {}
 }

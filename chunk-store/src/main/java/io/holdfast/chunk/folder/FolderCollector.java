@@ -244,6 +244,11 @@ final class FolderCollector {
         roots.stream()
                 .filter(n -> !shared.handedOver().contains(index.get(n).id()))
                 .forEach(others::set);
+        shared.kept()
+                .forEach(first -> {
+                    int now = index.number(index.get(first).id());
+                    others.set(now < 0 ? first : now);
+                });
         Reach.from(others, n -> children(n, false), reached);
         Reach.from(
                 roots,

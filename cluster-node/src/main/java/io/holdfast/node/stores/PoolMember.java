@@ -1,5 +1,6 @@
 package io.holdfast.node.stores;
 
+import io.holdfast.agent.storage.Share;
 import io.holdfast.replication.pool.PoolGrid;
 import java.nio.file.Path;
 import io.holdfast.agent.grid.Grids;
@@ -40,7 +41,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -59,6 +62,7 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
     private final Leveller leveller;
     private final PoolGrid grid;
     private volatile IntSupplier writers = () -> 0;
+    private volatile Function<UUID, Share> shares = _ -> new Share(System.nanoTime());
     private volatile Seat seat = new Seat(List.of(), Optional.empty());
     private volatile Over over =
             new Over(ClusterState.empty(), 0, new Ended(Set.of(), EndedJobs.NONE));
@@ -125,6 +129,7 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
     public void serves(StorageService storage) {
         storage.joins(this);
         writers = storage::writers;
+        shares = storage::share;
     }
 
     /** Begins to level, if the record has a pool for it by now; has a grid while that changes. */
@@ -156,6 +161,11 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
     @Override
     public StorageClient dial(PoolMap.Member member) {
         return new StorageClient(channel(member), contexts, StorageClient.Options.DEFAULT);
+    }
+
+    @Override
+    public Share share(UUID client) {
+        return shares.apply(client);
     }
 
     @Override

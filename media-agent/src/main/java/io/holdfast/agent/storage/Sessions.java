@@ -111,14 +111,12 @@ final class Sessions {
 
         /** Free bytes that the client must leave on the disk. */
         long leaves(ChunkStore.Usage usage) {
-            return Math.max(usage.reservedBytes(), share.leavesBytes(usage.diskBytes()))
-                    + (long) (spent.margin * Math.min(usage.diskBytes() / 100, MOST_MARGIN_BYTES));
+            return share.leavesBytes(usage, spent.margin);
         }
 
         /** Chunks that the client must leave room for in the store's index. */
         long leavesFrames(ChunkStore.Usage usage) {
-            long all = usage.frames() + usage.freeFrames();
-            return share.leavesFrames(all) + (long) (spent.margin * all / 100);
+            return share.leavesFrames(usage, spent.margin);
         }
 
         /**
@@ -216,14 +214,13 @@ final class Sessions {
     /** The same of a job that has sent something and is not over: its agent can keep it open, and be given a new ticket. */
     private static final long OPEN_REMEMBERED_NANOS = TimeUnit.DAYS.toNanos(400);
 
-    private static final long MOST_MARGIN_BYTES = 2L << 30;
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final int RELEASES = 2;
     private static final UUID NO_OPERATION = new UUID(0, 0);
 
     private final Map<UUID, Session> open = new ConcurrentHashMap<>();
     private final Map<UUID, Spent> jobs = new ConcurrentHashMap<>();
-    private final Map<PeerIdentity, Share> shares = new ConcurrentHashMap<>();
+    private final Map<String, Share> shares = new ConcurrentHashMap<>();
     private final Slots slots;
     private final long idleNanos;
     private final LongSupplier nanoClock;
@@ -303,7 +300,7 @@ final class Sessions {
                             operation,
                             ticket,
                             spent,
-                            share(peer),
+                            share(peer.id()),
                             opening,
                             nanoClock.getAsLong());
         } catch (RuntimeException e) {
@@ -321,8 +318,8 @@ final class Sessions {
         return spent;
     }
 
-    /** There is one for each client that has opened a session since this process began. */
-    private Share share(PeerIdentity peer) {
+    /** By the id in its certificate: one for each client that was asked for since this process began. */
+    Share share(String peer) {
         long now = nanoClock.getAsLong();
         Share share = shares.computeIfAbsent(peer, _ -> new Share(now));
         share.at(now);

@@ -1,5 +1,6 @@
 package io.holdfast.agent.storage;
 
+import io.holdfast.chunk.ChunkStore;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -11,6 +12,8 @@ public final class Share {
     static final long FEW_FRAMES = 1 << 16;
 
     private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
+
+    private static final long MOST_MARGIN_BYTES = 2L << 30;
 
     /** Since this process began. */
     private long frames;
@@ -48,6 +51,24 @@ public final class Share {
      */
     public synchronized long leavesBytes(long disk) {
         return Math.max(Math.min(dayBytes, disk / 10), Math.min(bytes, disk / 50));
+    }
+
+    /** Free bytes that a client must leave on a disk, with a margin of 0 to 1 hundredth more. */
+    long leavesBytes(ChunkStore.Usage usage, double margin) {
+        return Math.max(usage.reservedBytes(), leavesBytes(usage.diskBytes()))
+                + (long) (margin * Math.min(usage.diskBytes() / 100, MOST_MARGIN_BYTES));
+    }
+
+    /** Chunks that it must leave room for in a store's index. */
+    long leavesFrames(ChunkStore.Usage usage, double margin) {
+        long all = usage.frames() + usage.freeFrames();
+        return leavesFrames(all) + (long) (margin * all / 100);
+    }
+
+    /** Whether a store has room for this client that no job of it would be refused, whatever its margin. */
+    public boolean hasRoom(ChunkStore.Usage usage) {
+        return usage.freeBytes() > leavesBytes(usage, 1)
+                && usage.freeFrames() > leavesFrames(usage, 1);
     }
 
     /** As many as it has sent at all, but no more than a quarter; few are welcome every day. */

@@ -247,6 +247,11 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         return sessions.count(session -> Commits.writes(session.purpose, session.ticket));
     }
 
+    /** What a client has sent to this store. What is fetched for it counts, too. */
+    public Share share(UUID client) {
+        return sessions.share(client.toString());
+    }
+
     /** Open sessions now. */
     public int openSessions() {
         return sessions.size();

@@ -1,5 +1,7 @@
 package io.holdfast.replication.pool;
 
+import com.google.common.collect.Lists;
+import io.holdfast.agent.storage.Share;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.Frame;
@@ -13,8 +15,12 @@ import io.holdfast.chunk.ClientView;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -24,6 +30,9 @@ import java.util.function.Predicate;
 /**
  * One pass in which a member fetches what it lacks: first the pieces that others have, with all their nodes; then its own
  * chunks below its pieces. What it finds or fetches is pinned until it is closed. For one thread.
+ *
+ * <p>A client may send to any member, so what is fetched for it takes its room here as if it had sent it. When it has none, its
+ * pieces are put off, and those of the others go on.
  */
 final class Fetching implements AutoCloseable {
     private static final int BATCH = 256;
@@ -39,6 +48,9 @@ final class Fetching implements AutoCloseable {
         /** Told before the other site is asked: this site lacks something. */
         void lacks();
 
+        /** What a client has taken of this store. */
+        Share share(UUID client);
+
         /** Waits as long as the rate asks for so many bytes. @throws IOException when the pass is to end */
         void pace(int bytes) throws IOException;
     }
@@ -50,6 +62,13 @@ final class Fetching implements AutoCloseable {
     private final FrameSet seen;
     private final UUID session = UUID.randomUUID();
     private final ClientView.Frames frames;
+    private final Set<ChunkId> putOff = new HashSet<>();
+
+    /** The names of the clients that have no room here. */
+    private final Map<UUID, String> cramped = new LinkedHashMap<>();
+
+    /** Of the client that it works for now. */
+    private Share share = new Share(0);
 
     /** Frames that were fetched. */
     long fetched;
@@ -98,48 +117,155 @@ final class Fetching implements AutoCloseable {
      *
      * @param all whether it is also asked for the nodes of pieces that are here. Only that finds one that was lost here: its
      *     parent does not say that it is no chunk of another member
+     * @return the pieces of clients that it has no room for
      */
-    void pull(MemberClient from, List<ChunkId> listed, boolean all) throws IOException {
-        List<ChunkId> absent = new ArrayList<>();
-        List<ChunkId> roots = new ArrayList<>();
+    List<ChunkId> pull(MemberClient from, List<ChunkId> listed, boolean all) throws IOException {
+        List<PieceHeader> pieces = new ArrayList<>();
+        for (ChunkId piece : all ? listed : List.<ChunkId>of()) {
+            if (store.holds(piece)) {
+                wanted(piece).ifPresent(pieces::add);
+            }
+        }
+        if (!pieces.isEmpty() && hasNodes(from, ids(pieces))) {
+            pieces.clear();
+        }
         for (ChunkId piece : listed) {
             if (!store.holds(piece)) {
-                absent.add(piece);
-            } else if (all && wanted(piece).isPresent()) {
-                roots.add(piece);
+                from.piece(piece)
+                        .filter(wanted)
+                        .filter(header -> header.id().equals(piece))
+                        .ifPresent(pieces::add);
             }
         }
-        List<byte[]> headers = new ArrayList<>();
-        for (ChunkId piece : absent) {
-            Optional<PieceHeader> header = from.piece(piece).filter(wanted);
-            if (header.isPresent() && header.get().id().equals(piece)) {
-                headers.add(header.get().frame());
-                roots.add(piece);
+        Map<UUID, List<PieceHeader>> byClient = new LinkedHashMap<>();
+        for (PieceHeader piece : pieces) {
+            byClient.computeIfAbsent(piece.record().client(), _ -> new ArrayList<>()).add(piece);
+        }
+        List<ChunkId> left = new ArrayList<>();
+        for (List<PieceHeader> own : byClient.values()) {
+            if (!inRoom(own.getFirst(), () -> take(from, own))) {
+                left.addAll(ids(own));
             }
         }
-        if (roots.isEmpty()) {
-            return;
-        }
+        putOff.addAll(left);
+        return left;
+    }
+
+    private static List<ChunkId> ids(List<PieceHeader> pieces) {
+        return pieces.stream().map(PieceHeader::id).toList();
+    }
+
+    private boolean hasNodes(MemberClient from, List<ChunkId> pieces) throws IOException {
+        BitSet lacked = new BitSet();
         from.nodes(
-                roots,
+                pieces,
+                nodes -> {
+                    supply.pace(0);
+                    lacked.or(store.missing(session, nodes));
+                });
+        return lacked.isEmpty();
+    }
+
+    /** Of one client. */
+    private void take(MemberClient from, List<PieceHeader> pieces) throws IOException {
+        requireRoom();
+        from.nodes(
+                ids(pieces),
                 nodes -> {
                     supply.pace(0);
                     List<ChunkId> lacked =
                             store.missing(session, nodes).stream().mapToObj(nodes::get).toList();
-                    for (int i = 0; i < lacked.size(); i += BATCH) {
-                        fetch(lacked.subList(i, Math.min(lacked.size(), i + BATCH)));
+                    for (List<ChunkId> batch : Lists.partition(lacked, BATCH)) {
+                        fetch(batch);
                     }
                 });
-        for (byte[] header : headers) {
-            // In this order: else its client could ask which of its chunks others had stored here
-            // before.
-            complete(PieceHeader.parse(header));
-            frames.appendPiece(header);
+        for (PieceHeader piece : pieces) {
+            if (!store.holds(piece.id())) {
+                // In this order: else its client could ask which of its chunks others had stored
+                // here before.
+                fetchBelow(piece);
+                requireRoom();
+                frames.appendPiece(piece.frame());
+                share.sent(1, piece.frame().length);
+            }
         }
     }
 
-    /** Fetches this member's frames below a piece. */
-    void complete(PieceHeader piece) throws IOException {
+    /**
+     * Finds what this store has below pieces of another member, and stores nothing: it may be the only one that has it.
+     *
+     * @param kept gets the nodes that are here, and what is here of all that the other nodes name
+     */
+    void keep(MemberClient from, List<ChunkId> pieces, FrameSet kept) throws IOException {
+        if (pieces.isEmpty()) {
+            return;
+        }
+        Consumer<List<ChunkId>> keeps =
+                ids -> ids.stream().mapToInt(frames::find).filter(n -> n >= 0).forEach(kept::add);
+        from.nodes(
+                pieces,
+                nodes -> {
+                    List<ChunkId> lacked =
+                            nodes.stream().filter(id -> frames.find(id) < 0).toList();
+                    keeps.accept(nodes);
+                    for (List<ChunkId> batch : Lists.partition(lacked, BATCH)) {
+                        Set<ChunkId> left = new HashSet<>(batch);
+                        read(
+                                supply.near(),
+                                left,
+                                frame ->
+                                        keeps.accept(
+                                                Frame.parse(frame, 0, frame.length).children()));
+                        lacking += left.size();
+                    }
+                });
+    }
+
+    /** Fetches this member's frames below a piece. @return false when it has no room for that client */
+    boolean complete(PieceHeader piece) throws IOException {
+        return inRoom(piece, () -> fetchBelow(piece));
+    }
+
+    private interface Work {
+        void run() throws IOException;
+    }
+
+    /** Works at the cost of a piece's client. @return false when that has no room, now or earlier in this pass */
+    private boolean inRoom(PieceHeader piece, Work work) throws IOException {
+        UUID client = piece.record().client();
+        if (cramped.containsKey(client)) {
+            return false;
+        }
+        share = supply.share(client);
+        try {
+            work.run();
+            return true;
+        } catch (StoreException.Full e) {
+            cramped.put(client, piece.record().clientName());
+            seen.clear(); // some of them were not walked to the end
+            store.sync();
+            return false;
+        }
+    }
+
+    /** Whether a piece that another member has was left there for want of room. */
+    boolean hasPutOff(ChunkId piece) {
+        return putOff.contains(piece);
+    }
+
+    /** For whom there was no room, for people; empty when there was for all. */
+    String cramped() {
+        return cramped.values().stream()
+                .findFirst()
+                .map(name ->
+                        "has no room for its share of the backups of client "
+                                + name
+                                + (cramped.size() > 1 ? " and others" : "")
+                                + ": the rest of its disk and index is kept for other clients. Make room, or end such pieces: holdfast expire --help")
+                .orElse("");
+    }
+
+    private void fetchBelow(PieceHeader piece) throws IOException {
         long before = lacking;
         Waiting waiting = new Waiting();
         Set<ChunkId> lacked = new LinkedHashSet<>();
@@ -185,6 +311,7 @@ final class Fetching implements AutoCloseable {
     private List<ChunkId> fetch(List<ChunkId> ids) throws IOException {
         Set<ChunkId> left = new LinkedHashSet<>(ids);
         List<ChunkId> came = new ArrayList<>();
+        requireRoom();
         fetch(supply.near(), left, came);
         if (!left.isEmpty()) {
             supply.lacks();
@@ -198,16 +325,27 @@ final class Fetching implements AutoCloseable {
 
     private void fetch(Mender.Other from, Set<ChunkId> left, List<ChunkId> came)
             throws IOException {
+        read(
+                from,
+                left,
+                frame -> {
+                    requireRoom();
+                    var _ = store.append(session, frame, 0, frame.length);
+                    share.sent(1, frame.length);
+                    came.add(Frame.id(frame));
+                });
+    }
+
+    /** Hands on those of some frames that a store gives, and takes them out of {@code left}. */
+    private void read(Mender.Other from, Set<ChunkId> left, Mender.Sink sink) throws IOException {
         try {
             from.read(
                     List.copyOf(left),
                     frame -> {
                         ChunkId id = Frame.id(frame);
                         if (left.contains(id)) {
-                            requireRoom(frame.length);
-                            var _ = store.append(session, frame, 0, frame.length);
+                            sink.accept(frame);
                             left.remove(id);
-                            came.add(id);
                             supply.pace(frame.length);
                         }
                     });
@@ -218,10 +356,10 @@ final class Fetching implements AutoCloseable {
         }
     }
 
-    private void requireRoom(int bytes) throws StoreException.Full {
-        ChunkStore.Usage usage = store.usage();
-        if (usage.freeBytes() - bytes < usage.reservedBytes() / 2) {
-            throw new StoreException.Full("no space is left on its disk");
+    /** Whatever the frame's size: else a client would see by a large one whether it had to be fetched. */
+    private void requireRoom() throws StoreException.Full {
+        if (!share.hasRoom(store.usage())) {
+            throw new StoreException.Full("no room is left for this client");
         }
     }
 

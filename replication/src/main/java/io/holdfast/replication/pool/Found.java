@@ -11,6 +11,7 @@ import java.util.Set;
  * @param through up to here the member has its share of the pieces in its log, but for {@code skipped}
  * @param damage how many frames its store had found damaged when it began; it needs none of those that still are
  * @param problem why it is not level; empty when it is
+ * @param cramped what it has put off for want of room, for people; empty for nothing
  */
 record Found(
         String pool,
@@ -18,10 +19,16 @@ record Found(
         Set<ChunkId> skipped,
         boolean drained,
         long damage,
-        String problem) {
+        String problem,
+        String cramped) {
     static final Found NONE = failed("", "");
 
     static Found failed(String of, String why) {
-        return new Found(of, LogPosition.START, Set.of(), false, 0, why);
+        return new Found(of, LogPosition.START, Set.of(), false, 0, why, "");
+    }
+
+    /** What is left to do, for people; empty for nothing. */
+    String trouble() {
+        return problem.isEmpty() ? cramped : problem;
     }
 }

@@ -1,7 +1,7 @@
 package io.holdfast.replication.pool;
 
+import io.holdfast.chunk.StoreException;
 import java.util.function.LongSupplier;
-import io.grpc.Context;
 import io.holdfast.agent.piece.Pace;
 import io.holdfast.agent.storage.Answers;
 import io.holdfast.agent.wire.RemoteException;
@@ -32,8 +32,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -71,9 +69,7 @@ public final class Leveller implements Pooling, AutoCloseable {
     private final Sources near;
     private final IntSupplier writers;
     private final InstantSource clock;
-    private final Context.CancellableContext calls = Context.ROOT.withCancellation();
-    private final CountDownLatch closed = new CountDownLatch(1);
-    private final List<Thread> threads = new ArrayList<>();
+    private final Rounds rounds = new Rounds(MOST_REST);
 
     private final Map<String, Integer> silences = new ConcurrentHashMap<>();
     private volatile Map<String, PoolStanding> heard = Map.of();
@@ -195,12 +191,13 @@ public final class Leveller implements Pooling, AutoCloseable {
         String mark = record.pool().map(PoolStanding::mark).orElse("");
         Found last = result;
         boolean looked = last.pool().equals(mark) && !mark.isEmpty();
-        boolean hurt =
+        boolean stuck =
                 healing
                         || looked && !last.problem().isEmpty()
                         || hasNewDamage(last)
                         || store.failure().isPresent();
-        boolean level = looked && !hurt;
+        boolean level = looked && !stuck;
+        boolean hurt = stuck || looked && !last.cramped().isEmpty();
         return new Now(
                 // The writers last: one that comes later finds the same pool, or a newer one.
                 new PoolStanding(mark, level, level && last.drained(), hurt, writers.getAsInt()),
@@ -229,8 +226,8 @@ public final class Leveller implements Pooling, AutoCloseable {
                             + node
                             + " of its pool does not answer. The others take new backups; its chunks are read from the other site. Start it, or take it out of the device's storages");
         }
-        if (!result.problem().isEmpty()) {
-            sentences.add("storage " + self + " of its pool " + result.problem());
+        if (!result.trouble().isEmpty()) {
+            sentences.add("storage " + self + " of its pool " + result.trouble());
         } else if (healing) {
             sentences.add(
                     "storage "
@@ -257,7 +254,8 @@ public final class Leveller implements Pooling, AutoCloseable {
 
     @Override
     public boolean isSound() {
-        return pins().isEmpty();
+        return pins().isEmpty()
+                && (!isPooled() || withOwn(heard).values().stream().noneMatch(PoolStanding::hurt));
     }
 
     @Override
@@ -300,6 +298,7 @@ public final class Leveller implements Pooling, AutoCloseable {
         }
         PoolRecord.Ended over = new PoolRecord.Ended(expired, ended);
         Map<ChunkId, Integer> confirmed = new HashMap<>();
+        FrameSet kept = new FrameSet();
         String mark = PoolStanding.mark(pool);
         try (Fetching fetching =
                 new Fetching(
@@ -315,7 +314,10 @@ public final class Leveller implements Pooling, AutoCloseable {
                         client.pages(
                                 null,
                                 page -> {
-                                    fetching.pull(client, page.pieces(), true);
+                                    fetching.keep(
+                                            client,
+                                            fetching.pull(client, page.pieces(), true),
+                                            kept);
                                     if (page.standing().pool().equals(mark)) {
                                         page.whole().get(0, page.pieces().size()).stream()
                                                 .forEach(i -> whole.add(page.pieces().get(i)));
@@ -336,12 +338,12 @@ public final class Leveller implements Pooling, AutoCloseable {
                                     + e.getMessage()));
         }
         confirmed.values().removeIf(count -> count < others(pool).size());
-        return new Shared(share(pool), confirmed.keySet());
+        return new Shared(share(pool), confirmed.keySet(), kept);
     }
 
     private Paced supply(PoolResource pool, Mender.Other beyond, Runnable onLack) {
         return new Paced(
-                record, pool, near, beyond, onLack, this::rest, new Pace(System::nanoTime));
+                record, pool, near, beyond, onLack, rounds::rest, new Pace(System::nanoTime));
     }
 
     private Predicate<ChunkId> share(PoolResource pool) {
@@ -355,14 +357,14 @@ public final class Leveller implements Pooling, AutoCloseable {
      * @param pause between two rounds, at any time
      */
     public synchronized void follow(Supplier<Duration> pause) {
-        if (threads.isEmpty() && closed.getCount() > 0 && isPooled()) {
-            repeat(
+        if (rounds.isEmpty() && rounds.isOpen() && isPooled()) {
+            rounds.repeat(
                     "pool-listener",
                     () -> {
                         pool().ifPresent(this::listen);
                         return pause.get();
                     });
-            repeat(
+            rounds.repeat(
                     "pool-leveller",
                     () -> {
                         long began = System.nanoTime();
@@ -374,37 +376,6 @@ public final class Leveller implements Pooling, AutoCloseable {
                                                         MOST_REST.toNanos(),
                                                         RESTS * (System.nanoTime() - began)));
                     });
-        }
-    }
-
-    /** The threads are never interrupted: files would close. */
-    private void repeat(String name, Supplier<Duration> round) {
-        threads.add(
-                Thread.ofPlatform()
-                        .daemon()
-                        .name(name)
-                        .start(
-                                calls.wrap(() -> {
-                                    boolean goesOn = true;
-                                    while (goesOn) {
-                                        Duration pause = MOST_REST;
-                                        try {
-                                            pause = round.get();
-                                        } catch (RuntimeException | OutOfMemoryError e) {
-                                            LOG.warn("{} goes on later", name, e);
-                                        }
-                                        goesOn = rest(pause.toNanos());
-                                    }
-                                })));
-    }
-
-    /** @return false once this is closed */
-    private boolean rest(long nanos) {
-        try {
-            return !closed.await(nanos, TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return false;
         }
     }
 
@@ -445,7 +416,7 @@ public final class Leveller implements Pooling, AutoCloseable {
         String mark = PoolStanding.mark(pool);
         Found before = result;
         if (!before.pool().equals(mark)
-                || !before.problem().isEmpty()
+                || !before.trouble().isEmpty()
                 || lookAgain
                 || hasNewDamage(before)) {
             lookAgain = false;
@@ -476,14 +447,14 @@ public final class Leveller implements Pooling, AutoCloseable {
         } catch (IOException | RuntimeException e) {
             now = Found.failed(mark, "cannot fetch its share: " + e.getMessage());
         }
-        if (!now.problem().isEmpty()
-                && !now.problem().equals(result.problem())
-                && closed.getCount() > 0) {
-            LOG.warn("Storage {} {}", self, now.problem());
+        if (!now.trouble().isEmpty()
+                && !now.trouble().equals(result.trouble())
+                && rounds.isOpen()) {
+            LOG.warn("Storage {} {}", self, now.trouble());
         }
         result = now;
         healing = false;
-        return now.problem().isEmpty();
+        return now.trouble().isEmpty();
     }
 
     private Found pass(PoolResource pool, Found before, Fetching fetching) throws IOException {
@@ -551,7 +522,7 @@ public final class Leveller implements Pooling, AutoCloseable {
         }
         long gone = 0;
         for (ChunkId piece : everybody || parting ? proven : Set.<ChunkId>of()) {
-            gone += store.holds(piece) ? 0 : 1;
+            gone += store.holds(piece) || fetching.hasPutOff(piece) ? 0 : 1;
         }
         if (gone > 0) {
             return Found.failed(
@@ -564,10 +535,11 @@ public final class Leveller implements Pooling, AutoCloseable {
                                     : ". Start the members that do not answer")
                             + "; else: holdfast verify --heal, and end those that it still names: holdfast expire --help");
         }
-        if (first && parting) {
+        String cramped = fetching.cramped();
+        if (first && parting && cramped.isEmpty()) {
             takeSpare(pool);
         }
-        return new Found(mark, walked.through(), walked.skipped(), quiet, damage, "");
+        return new Found(mark, walked.through(), walked.skipped(), quiet, damage, "", cramped);
     }
 
     /** Takes its share of {@link PoolRecord#spare} pieces, as far as members give it: they may have been swept in part. */
@@ -601,6 +573,9 @@ public final class Leveller implements Pooling, AutoCloseable {
                 if (piece.isPresent()) {
                     fetching.complete(piece.get());
                 }
+            }
+            if (!fetching.cramped().isEmpty()) {
+                throw new StoreException.Full("it " + fetching.cramped());
             }
         }
     }
@@ -658,7 +633,9 @@ public final class Leveller implements Pooling, AutoCloseable {
                                 + piece.get().record().piece()
                                 + ", which the pool has not. Who joins needs an empty store: move its folder away, then: holdfast storage give-up --help");
             }
-            fetching.complete(piece.get());
+            if (!fetching.complete(piece.get())) {
+                skipped.add(id);
+            }
         }
         if (fetching.lacking > 0) {
             return Found.failed(
@@ -676,23 +653,12 @@ public final class Leveller implements Pooling, AutoCloseable {
                 skipped,
                 false,
                 0,
+                "",
                 "");
     }
 
     @Override
     public void close() {
-        closed.countDown();
-        calls.cancel(null);
-        List<Thread> running;
-        synchronized (this) {
-            running = List.copyOf(threads);
-        }
-        try {
-            for (Thread thread : running) {
-                thread.join(Duration.ofSeconds(10));
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        rounds.close();
     }
 }

@@ -1,10 +1,12 @@
 package io.holdfast.replication.pool;
 
 import io.holdfast.agent.piece.Pace;
+import io.holdfast.agent.storage.Share;
 import io.holdfast.chunk.Mender;
 import io.holdfast.standard.PoolResource;
 import java.io.InterruptedIOException;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.LongPredicate;
 
 /**
@@ -24,6 +26,11 @@ record Paced(
     @Override
     public void lacks() {
         onLack.run();
+    }
+
+    @Override
+    public Share share(UUID client) {
+        return record.share(client);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.holdfast.replication.pool;
 
+import io.holdfast.agent.storage.Share;
 import java.util.HashSet;
 import java.io.UncheckedIOException;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 
 /** What the record says to one storage, as its node has it at any time. Thread-safe. */
 public interface PoolRecord {
@@ -23,6 +25,9 @@ public interface PoolRecord {
 
     /** Bytes that it may fetch within a second. */
     long moveRate();
+
+    /** What a client has sent to this storage, or had fetched there. */
+    Share share(UUID client);
 
     /** The pieces that nobody at its site needs any more. */
     Ended ended();

@@ -129,12 +129,13 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
             walk(
                     Wire.chunkIds(request.getPieces(), MemberClient.MAX_PIECES),
                     (ServerCallStreamObserver<NodesReply>) replies);
-            replies.onCompleted();
         } catch (IOException | RuntimeException e) {
             replies.onError(Errors.fromHandler(e));
+            return;
         } finally {
             walks.release();
         }
+        replies.onCompleted(); // only now: who has asked may ask again at once
     }
 
     /** A node that is damaged here is named all the same: who asks then knows that it is one. */

@@ -13,9 +13,10 @@ import java.util.Map;
  * How far a member of a pool is, and what follows from that of all members. Pure.
  *
  * @param pool the {@link #mark} of the pool as it obeys it; all else is said of that
- * @param level it has its share of all pieces that it knew of when it looked last
+ * @param level it has its share of all pieces that it knew of when it looked last; or, when it is also hurt, of all but those
+ *     of clients that it has no room for
  * @param drained and it looked after those who leave had stopped taking frames
- * @param hurt it knows of a frame that it should have, and that no member has given it
+ * @param hurt it knows of a frame that it should have, and has not got
  * @param writers sessions that may commit
  */
 public record PoolStanding(String pool, boolean level, boolean drained, boolean hurt, int writers) {
@@ -78,7 +79,7 @@ public record PoolStanding(String pool, boolean level, boolean drained, boolean 
             PoolStanding one = heard.get(node);
             if (one == null) {
                 reasons.add("storage " + node + " of the pool, which does not answer");
-            } else if (!one.pool.equals(mark) || !one.level || one.hurt) {
+            } else if (!one.pool.equals(mark) || !one.level) {
                 reasons.add(
                         "storage " + node + " of the pool, which does not have all of its share");
             }

@@ -21,6 +21,7 @@ import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.agent.storage.PoolSeat;
+import io.holdfast.agent.storage.Share;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageLimits;
 import io.holdfast.agent.storage.StorageService;
@@ -243,6 +244,11 @@ final class SimMember implements PoolRecord, PoolSeat {
         return Optional.of(pool)
                 .filter(_ ->
                         pool.member(name).isPresent() || pool.storage().equals(address.endpoint()));
+    }
+
+    @Override
+    public Share share(UUID client) {
+        return service.share(client);
     }
 
     @Override

@@ -1,7 +1,15 @@
 package io.holdfast.replication.pool;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
+import io.holdfast.agent.storage.Share;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.CollectedStore;
 import java.io.RandomAccessFile;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.file.DirectoryStream;
 import java.nio.charset.StandardCharsets;
 import io.holdfast.replication.ship.TestFrames;
@@ -115,6 +123,9 @@ final class TestPool implements AutoCloseable {
         boolean up;
         int disk;
 
+        /** How large its disk seems to be; 0 for as large as it is. */
+        volatile long diskBytes;
+
         /** What its node's record says while that is behind. */
         volatile PoolResource stale;
 
@@ -141,12 +152,13 @@ final class TestPool implements AutoCloseable {
                             new FolderChunkStore.Options(
                                     1 << 20,
                                     new GcState.Config(Duration.ZERO, Duration.ofMinutes(5))));
-            service = new StorageService(store, guard, tls, Set::of, StorageLimits.DEFAULT, NOBODY);
+            CollectedStore sized = sized();
+            service = new StorageService(sized, guard, tls, Set::of, StorageLimits.DEFAULT, NOBODY);
             service.joins(this);
             leveller =
                     new Leveller(
                             node,
-                            store,
+                            sized,
                             this,
                             other ->
                                     new MemberClient(
@@ -173,6 +185,34 @@ final class TestPool implements AutoCloseable {
             channels.values().forEach(cache -> cache.forget(address().endpoint()));
         }
 
+        private CollectedStore sized() {
+            FolderChunkStore real = store;
+            InvocationHandler handler =
+                    (_, method, arguments) -> {
+                        if (diskBytes > 0 && method.getName().equals("usage")) {
+                            real.sync();
+                            ChunkStore.Usage is = real.usage();
+                            return new ChunkStore.Usage(
+                                    is.frames(),
+                                    is.frameBytes(),
+                                    is.packs(),
+                                    diskBytes - is.frameBytes(),
+                                    diskBytes,
+                                    is.freeFrames());
+                        }
+                        try {
+                            return method.invoke(real, arguments);
+                        } catch (InvocationTargetException e) {
+                            throw e.getCause();
+                        }
+                    };
+            return (CollectedStore)
+                    Proxy.newProxyInstance(
+                            getClass().getClassLoader(),
+                            new Class<?>[] {CollectedStore.class},
+                            handler);
+        }
+
         void kill() throws IOException {
             up = false;
             host.abort();
@@ -192,6 +232,11 @@ final class TestPool implements AutoCloseable {
         @Override
         public StorageClient dial(PoolMap.Member other) {
             return client(PeerIdentity.STORAGE, node, other);
+        }
+
+        @Override
+        public Share share(UUID client) {
+            return service.share(client);
         }
 
         @Override
@@ -290,6 +335,18 @@ final class TestPool implements AutoCloseable {
 
     StorageClient client(String role, String id, PoolMap.Member to) {
         return new StorageClient(channel(role, id, to), CONTEXTS, StorageClient.Options.DEFAULT);
+    }
+
+    /** The pool as the other site's storage sees it, with something in between. */
+    PoolClient through(ClientInterceptor between) {
+        return new PoolClient(
+                record.map(),
+                member ->
+                        new StorageClient(
+                                ClientInterceptors.intercept(
+                                        channel(PeerIdentity.STORAGE, "d1", member), between),
+                                CONTEXTS,
+                                StorageClient.Options.DEFAULT));
     }
 
     /** The pool as somebody sees it who has this map. */
