@@ -1,7 +1,6 @@
 package io.holdfast.replication.ship;
 
 import io.holdfast.agent.storage.Storage;
-import io.holdfast.agent.storage.CommitResult;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.chunk.ChunkId;
@@ -44,6 +43,9 @@ final class FrameSender implements Overtaker.Line {
 
         /** False once the shipper is paused or closed. */
         boolean goOn();
+
+        /** As {@link Overtaker.Line#commit}. */
+        Optional<List<ChunkId>> commit(byte[] pieceFrame) throws IOException;
 
         /** Whether a piece is not to be committed there. */
         boolean skips(ChunkId piece);
@@ -164,14 +166,16 @@ final class FrameSender implements Overtaker.Line {
     }
 
     @Override
-    public List<ChunkId> commit(byte[] pieceFrame) throws IOException {
+    public Optional<List<ChunkId>> commit(byte[] pieceFrame) throws IOException {
         settle();
-        CommitResult result = client.commitPiece(connection.session(), pieceFrame);
-        connection.heard();
-        if (result.committed()) {
-            book.moved(pieceFrame.length);
+        Optional<List<ChunkId>> lacks = connection.commit(pieceFrame);
+        if (lacks.isPresent()) {
+            connection.heard();
+            if (lacks.get().isEmpty()) {
+                book.moved(pieceFrame.length);
+            }
         }
-        return result.missing();
+        return lacks;
     }
 
     /** Gives the peer those of the expected pieces that it lacks and this store has. */
@@ -277,7 +281,12 @@ final class FrameSender implements Overtaker.Line {
         UUID owner = PieceHeader.parse(bytes).record().client();
         Set<ChunkId> tried = new HashSet<>();
         for (int round = 0; ; round++) {
-            List<ChunkId> lacks = commit(bytes);
+            Optional<List<ChunkId>> answer = commit(bytes);
+            if (answer.isEmpty()) {
+                book.stuck(next, new ShipStatus.Unshipped(id, frame.after(), List.of()));
+                return;
+            }
+            List<ChunkId> lacks = answer.get();
             if (lacks.isEmpty()) {
                 meter.moved(frame.after(), frame.frameBytes());
                 book.committed(id);

@@ -54,8 +54,8 @@ final class Overtaker {
         /** Sends a DATA or NODE frame. */
         void put(byte[] frame) throws IOException;
 
-        /** Commits a piece, or answers what the peer lacks of it. */
-        List<ChunkId> commit(byte[] pieceFrame) throws IOException;
+        /** Commits a piece, or answers what the peer lacks of it; no list when it is to be tried again later. */
+        Optional<List<ChunkId>> commit(byte[] pieceFrame) throws IOException;
     }
 
     private final ChunkStore local;
@@ -86,7 +86,7 @@ final class Overtaker {
         long usedNanos;
         boolean over;
 
-        /** Until the next look: its client has no room at the peer, or other members have to send the rest. */
+        /** Until the next look: its client has no room at the peer or a slow commit, or other members have to send the rest. */
         boolean waits;
 
         Piece(ChunkId id) {
@@ -206,7 +206,12 @@ final class Overtaker {
             piece.over = true;
             return;
         }
-        List<ChunkId> lacking = line.commit(local.read(piece.id));
+        Optional<List<ChunkId>> answer = line.commit(local.read(piece.id));
+        if (answer.isEmpty()) {
+            piece.waits = true;
+            return;
+        }
+        List<ChunkId> lacking = answer.get();
         if (lacking.isEmpty()) {
             piece.over = true;
             sent.add(number(piece.id));

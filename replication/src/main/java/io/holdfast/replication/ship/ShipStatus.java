@@ -99,7 +99,7 @@ public record ShipStatus(
     /** A frame that cannot be shipped. */
     public record Damage(ChunkId id, LogPosition after, String message) {}
 
-    /** A piece that cannot be committed at the peer, and (some of) the ids it lacks there. */
+    /** A piece that cannot be committed at the peer, and (some of) the ids it lacks there; none while its proof goes on, or waits. */
     public record Unshipped(ChunkId piece, LogPosition after, List<ChunkId> missing) {
         /** Copies the list. */
         public Unshipped {

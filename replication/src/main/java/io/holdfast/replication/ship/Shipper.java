@@ -1,6 +1,8 @@
 package io.holdfast.replication.ship;
 
+import io.holdfast.agent.storage.PoolClient;
 import io.holdfast.agent.storage.Storage;
+import io.holdfast.chunk.PieceHeader;
 import java.util.function.Predicate;
 import io.grpc.Channel;
 import io.grpc.Context;
@@ -59,6 +61,9 @@ public final class Shipper implements AutoCloseable {
     private static final long GATHER_BYTES = 2 << 20;
     private static final int RETRY_GROWTH = 60;
 
+    /** The log waits for a commit at a pool for this part of the time after which a piece is tried again. */
+    private static final int COMMITS_A_LOOK = 5;
+
     private final ChunkStore local;
     private final String peerName;
     private final Supplier<Epoch> epoch;
@@ -76,6 +81,7 @@ public final class Shipper implements AutoCloseable {
 
     private final Overtaker overtaker;
     private final PeerRoom room;
+    private final SlowCommits slow;
     private final Context.CancellableContext calls = Context.ROOT.withCancellation();
     private final Thread thread;
 
@@ -153,6 +159,7 @@ public final class Shipper implements AutoCloseable {
                         options.retryDamage(),
                         () -> turns.getAsLong());
         this.room = new PeerRoom(options.retryDamage(), System::nanoTime);
+        this.slow = new SlowCommits(options.retryDamage().dividedBy(COMMITS_A_LOOK));
         this.client = peer;
         this.thread =
                 Thread.ofPlatform()
@@ -396,7 +403,7 @@ public final class Shipper implements AutoCloseable {
             book.durable(put.durableSequence());
         } finally {
             saveCursor(true);
-            release(session);
+            slow.after(session, () -> release(session));
         }
     }
 
@@ -489,6 +496,17 @@ public final class Shipper implements AutoCloseable {
         @Override
         public StorageSession session() {
             return session;
+        }
+
+        /** A single store remembers what it has proven. */
+        @Override
+        public Optional<List<ChunkId>> commit(byte[] frame) throws IOException {
+            return client instanceof PoolClient
+                    ? slow.commit(
+                            PieceHeader.parse(frame),
+                            session,
+                            () -> client.commitPiece(session, frame).missing())
+                    : Optional.of(client.commitPiece(session, frame).missing());
         }
 
         @Override

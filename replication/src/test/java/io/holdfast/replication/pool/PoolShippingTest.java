@@ -1,0 +1,129 @@
+package io.holdfast.replication.pool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall;
+import io.grpc.MethodDescriptor;
+import io.holdfast.agent.proto.v1.CommitPieceRequest;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.memory.MemoryChunkStore;
+import io.holdfast.replication.ship.ShipOptions;
+import io.holdfast.replication.ship.Shipper;
+import io.holdfast.replication.ship.TestFrames;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The pool is the other site's. The proofs of a thief's pieces take as long as the test likes. */
+@Tag("slow")
+@Timeout(120)
+class PoolShippingTest implements ClientInterceptor {
+    private static final Duration SOON = Duration.ofMillis(50);
+
+    @TempDir Path folder;
+    private final MemoryChunkStore local = new MemoryChunkStore(UUID.randomUUID());
+    private final Set<ChunkId> thiefs = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger begun = new AtomicInteger();
+    private final CountDownLatch proven = new CountDownLatch(1);
+
+    @Override
+    public <Q, A> ClientCall<Q, A> interceptCall(
+            MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+        return new ForwardingClientCall.SimpleForwardingClientCall<>(
+                next.newCall(method, options)) {
+            @Override
+            public void sendMessage(Q message) {
+                if (message instanceof CommitPieceRequest commit
+                        && thiefs.contains(Frame.id(commit.getFrame().toByteArray()))) {
+                    begun.incrementAndGet();
+                    Uninterruptibles.awaitUninterruptibly(proven);
+                }
+                super.sendMessage(message);
+            }
+        };
+    }
+
+    private ChunkId commit(TestFrames.Piece piece) throws IOException {
+        UUID session = UUID.randomUUID();
+        for (byte[] frame : piece.below()) {
+            local.append(session, frame, 0, frame.length);
+        }
+        assertThat(local.commitPiece(session, piece.header())).isEmpty();
+        return Frame.id(piece.header());
+    }
+
+    private static void await(BooleanSupplier condition) throws InterruptedException {
+        while (!condition.getAsBoolean()) {
+            Thread.sleep(SOON);
+        }
+    }
+
+    @Test
+    void aLongProofHoldsUpItsOwnClientAlone() throws Exception {
+        for (int seed = 1; seed <= 3; seed++) {
+            thiefs.add(commit(TestFrames.ofAnother(seed, 2)));
+        }
+        ChunkId victims = commit(TestFrames.piece(9, 4, 100));
+        Duration second = Duration.ofSeconds(1);
+        ShipOptions options =
+                new ShipOptions(
+                        64,
+                        1 << 20,
+                        SOON,
+                        second,
+                        second.multipliedBy(60),
+                        SOON,
+                        SOON,
+                        second,
+                        second);
+        try (TestPool pool = new TestPool(folder, "a", "b")) {
+            pool.wish("a", "b");
+            pool.settle();
+            try (Shipper shipper =
+                    new Shipper(
+                            local,
+                            "dr",
+                            pool.through(this),
+                            () -> TestPool.ONE,
+                            Files.createDirectories(folder.resolve("cursor")),
+                            options,
+                            InstantSource.system())) {
+                shipper.expect(() -> List.copyOf(thiefs));
+                shipper.start();
+
+                await(() -> pool.at("a").store.holds(victims) && begun.get() > 0);
+                assertThat(begun).hasValue(1);
+                assertThat(shipper.status().unshipped())
+                        .extracting(piece -> piece.piece())
+                        .containsAll(thiefs);
+
+                proven.countDown();
+                await(() -> thiefs.stream().allMatch(pool.at("b").store::holds));
+                await(() -> shipper.status().unshipped().isEmpty());
+                shipper.pause();
+                await(() -> pool.at("a").service.openSessions() == 0);
+            } finally {
+                proven.countDown();
+            }
+        }
+    }
+}
