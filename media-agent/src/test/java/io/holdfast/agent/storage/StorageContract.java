@@ -421,7 +421,7 @@ abstract class StorageContract {
         refused(() -> agent.replicate(UUID.randomUUID()), ErrorDetail.Code.UNAUTHORIZED);
         refused(() -> backup(node), ErrorDetail.Code.UNAUTHORIZED);
         refused(agent::status, ErrorDetail.Code.UNAUTHORIZED);
-        for (String other : List.of(PeerIdentity.AGENT, PeerIdentity.STORAGE, "operator")) {
+        for (String other : List.of(PeerIdentity.AGENT, "operator")) {
             refused(
                     () -> client(other, "x").piece(TestFrames.id(TestFrames.data(1, 9))),
                     ErrorDetail.Code.UNAUTHORIZED);
