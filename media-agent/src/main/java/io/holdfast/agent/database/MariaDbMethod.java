@@ -39,9 +39,6 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             WHERE table_schema = DATABASE() AND e.transactions <> 'YES' LIMIT 1\
             """;
 
-    private static final String ANY_FLOAT =
-            "SELECT 1 FROM information_schema.columns WHERE table_schema = DATABASE() AND data_type = 'float' LIMIT 1";
-
     @Override
     public Parameters sourceParameters() {
         return new Parameters(List.of(), Server.CHOOSING);
@@ -145,9 +142,9 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     private static InputStream statements(
             MariaDb server, String database, boolean locks, boolean hasLogs, Dump dump)
             throws IOException {
-        if (!server.sql(dump.monitor(), database, ANY_FLOAT).isEmpty()) {
+        if (MariaDbTable.mayBeInexact(server, database, dump.monitor())) {
             List<MariaDbTable> tables = MariaDbTable.of(server, database, dump.monitor());
-            if (tables.stream().anyMatch(MariaDbTable::hasFloats)) {
+            if (tables.stream().anyMatch(MariaDbTable::isInexact)) {
                 return MariaDbRows.open(server, database, tables, locks, dump);
             }
         }

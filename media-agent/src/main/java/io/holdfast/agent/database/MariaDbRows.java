@@ -20,8 +20,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The dump of a database that has FLOAT columns, whose values the dump program would round. That program writes only the
- * definitions here. One session of the client program reads the rows of all tables, of one moment, and this stream makes
+ * The dump of a database that has values which the dump program would change: FLOATs, or text in an old character set.
+ * That program writes only the definitions here.
+ *
+ * <p>One session of the client program reads the rows of all tables, of one moment, and this stream makes
  * statements of what it prints. No row is held in memory. For one thread.
  */
 final class MariaDbRows extends Blocks {
@@ -204,7 +206,7 @@ final class MariaDbRows extends Blocks {
             out.append(word());
             column++;
         } else {
-            out.append(kind == Kind.BYTES ? "x'" : "'");
+            out.append(kind.isHex() ? "x'" : "'");
             inValue = true;
         }
     }
@@ -219,7 +221,7 @@ final class MariaDbRows extends Blocks {
                 column++;
                 return;
             }
-            if (kind == Kind.BYTES) {
+            if (kind.isHex()) {
                 HexFormat.of().toHexDigits(out, (byte) (b == '\\' ? unescaped(take()) : b));
                 continue;
             }

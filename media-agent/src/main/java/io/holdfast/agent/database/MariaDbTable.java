@@ -32,12 +32,24 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
             WHERE table_schema = DATABASE() AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY 1\
             """;
 
+    /** Of a column: text whose way to UTF-8 and back may change it, because bytes have no letter there, or share one. */
+    private static final String IS_CODED =
+            """
+            (data_type NOT IN ('enum', 'set') AND COALESCE(character_set_name, 'binary')
+              NOT IN ('binary', 'latin1', 'utf8', 'utf8mb3', 'utf8mb4', 'ucs2', 'utf16', 'utf16le', 'utf32'))\
+            """;
+
     private static final String COLUMNS =
             """
             SELECT HEX(table_name), HEX(column_name), HEX(data_type), HEX(CONCAT(numeric_scale IS NULL)), HEX(extra),
-              HEX(COALESCE(generation_expression, ''))
+              HEX(COALESCE(generation_expression, '')), HEX(CONCAT(%s))
             FROM information_schema.columns WHERE table_schema = DATABASE() ORDER BY 1, ordinal_position\
-            """;
+            """
+                    .formatted(IS_CODED);
+
+    private static final String ANY_INEXACT =
+            "SELECT 1 FROM information_schema.columns WHERE table_schema = DATABASE() AND (data_type = 'float' OR %s) LIMIT 1"
+                    .formatted(IS_CODED);
 
     private static final Pattern BYTES =
             Pattern.compile(".*(binary|blob|geom.*|point|linestring|polygon|vector)");
@@ -46,18 +58,38 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
     enum Kind {
         TEXT,
         BYTES,
+        /** Text, as the bytes that the server keeps. */
+        CODED,
         /** As a number: a text would be taken for its bytes. */
         BITS,
         /** As a DOUBLE, which holds it exactly. The server writes six digits of a FLOAT that has no scale. */
-        FLOAT
+        FLOAT;
+
+        /** Whether a statement has it in hex digits. */
+        boolean isHex() {
+            return this == BYTES || this == CODED;
+        }
     }
 
     record Column(String name, Kind kind) {
         /** Two fields: the client writes NULL as it writes the text 'NULL'. */
         private String selected() {
-            String how = kind == Kind.FLOAT ? " * 1e0" : kind == Kind.BITS ? " + 0" : "";
-            return quoted(name) + " IS NULL, " + quoted(name) + how;
+            String column = quoted(name);
+            return column
+                    + " IS NULL, "
+                    + switch (kind) {
+                        case FLOAT -> column + " * 1e0";
+                        case BITS -> column + " + 0";
+                        case CODED -> "CAST(" + column + " AS BINARY)";
+                        case TEXT, BYTES -> column;
+                    };
         }
+    }
+
+    /** Whether a table of a database may be {@linkplain #isInexact inexact}. One short question. */
+    static boolean mayBeInexact(MariaDb server, String database, JobMonitor monitor)
+            throws IOException {
+        return !server.sql(monitor, database, ANY_INEXACT).isEmpty();
     }
 
     /** All of a database. */
@@ -101,7 +133,11 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
             namesPeriod |= period;
             plain &= !generated && !column.get(4).contains("INVISIBLE");
             if (period || !generated) {
-                columns.add(new Column(column.get(1), kind(type, column.get(3).equals("1"))));
+                boolean coded = column.get(6).equals("1");
+                columns.add(
+                        new Column(
+                                column.get(1),
+                                coded ? Kind.CODED : kind(type, column.get(3).equals("1"))));
             }
         }
         if (hasHistory && !namesPeriod) {
@@ -119,9 +155,10 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
         };
     }
 
-    /** Whether the dump program would round some of its values. */
-    boolean hasFloats() {
-        return columns.stream().anyMatch(column -> column.kind() == Kind.FLOAT);
+    /** Whether the dump program could change some of its values. */
+    boolean isInexact() {
+        return columns.stream()
+                .anyMatch(column -> column.kind() == Kind.FLOAT || column.kind() == Kind.CODED);
     }
 
     /** Asks for its rows, each behind a first field. */

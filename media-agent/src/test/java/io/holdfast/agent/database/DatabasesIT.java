@@ -521,6 +521,25 @@ class DatabasesIT {
     }
 
     @Test
+    void textThatUnicodeDoesNotGiveBackComesBackByteForByte() throws Exception {
+        maria(
+                "",
+                """
+                CREATE DATABASE coded; USE coded;
+                CREATE TABLE t (a VARCHAR(9) CHARACTER SET ascii, w TEXT CHARACTER SET cp1250, j CHAR(9) CHARACTER SET cp932,
+                  s TINYTEXT CHARACTER SET sjis, e ENUM('2', '1') CHARACTER SET greek, u TEXT CHARACTER SET utf16);
+                INSERT INTO t VALUES (x'c3a4', x'c58100090a0d275c', x'8790ed40', x'955c8790', '1', 'a'), ('', 'NULL', NULL, '', NULL, NULL);
+                """);
+        String all = "SELECT HEX(a), HEX(w), HEX(j), HEX(s), e, HEX(u) FROM t";
+        String was = maria("coded", all);
+        assertThat(was).startsWith("C3A4\tC58100090A0D275C\t8790ED40\t955C8790\t1\t0061");
+
+        complete(client.restore(client.backup("mariadb://coded").complete(), "mariadb://coded2"));
+
+        assertThat(maria("coded2", all)).isEqualTo(was);
+    }
+
+    @Test
     void aDumpWithFloatsIsOfOneMomentAndItsLogsFindTheirRows() throws Exception {
         maria(
                 "",
