@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -288,7 +289,10 @@ final class ResourceService {
                 Forecast.unreachable(before, after),
                 Forecast.dropped(before, after),
                 Forecast.locked(before, after),
-                Weakening.of(before, after));
+                Stream.concat(
+                                Weakening.of(before, after).stream(),
+                                PoolNotes.of(before, after).stream())
+                        .toList());
     }
 
     /** Whether any client's pieces are kept for another time than before. */
