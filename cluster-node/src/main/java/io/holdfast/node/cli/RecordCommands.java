@@ -414,7 +414,7 @@ final class RecordCommands {
                     .forEach((key, value) -> table.row(key, value.replace("\n", ", ")));
             backups.ifPresent(b -> {
                 table.row(
-                        "last backup",
+                        "last good backup",
                         b.lastBackup() == null ? "never" : Text.time(b.lastBackup()));
                 table.row(
                         "next backup",

@@ -131,9 +131,22 @@ final class NamedSources {
                     ApiException.Kind.USAGE,
                     "%s of piece %s cannot be restored to %s: it is no backup of that method"
                             .formatted(source.orElse(path), row.piece(), target),
-                    namedIn(row)
-                            .findFirst()
-                            .map(one -> "Name one of its sources, as in: " + command(row, one))
+                    source.map(_ ->
+                                    "Name a target that begins with "
+                                            + method
+                                            + "://, or a folder for its files")
+                            .or(() ->
+                                    namedIn(row)
+                                            .filter(one ->
+                                                    Source.parse(one)
+                                                            .method()
+                                                            .equals(target.method()))
+                                            .findFirst()
+                                            .map(one ->
+                                                    "Name one of its sources, as in: "
+                                                            + command(row, one)
+                                                            + " --target "
+                                                            + Shrinkage.quoted(target.toString())))
                             .orElse("Name a folder as the target"));
         }
         if (!include.isEmpty()) {

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.agent.wire.Wire;
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.replication.state.JobRecord;
@@ -137,6 +138,21 @@ class NamedSourcesTest {
         }
         assertThatThrownBy(() -> restore(row, "sqlite:///a", "postgres:/orders"))
                 .hasMessageContaining("no backup of that method");
+    }
+
+    @Test
+    void theNextStepAfterAWrongMethodLeadsToNoOtherSource() {
+        CatalogRecord row = piece("/etc", "tar:///srv", "mariadb://shop", "postgres://orders");
+        assertThatThrownBy(() -> restore(row, "postgres://copy", "mariadb:/shop"))
+                .isInstanceOfSatisfying(
+                        ApiException.class,
+                        e -> assertThat(e.next()).contains("begins with mariadb://"));
+        assertThatThrownBy(() -> restore(row, "postgres://copy", ""))
+                .isInstanceOfSatisfying(
+                        ApiException.class,
+                        e ->
+                                assertThat(e.next())
+                                        .endsWith(":postgres://orders --target postgres://copy"));
     }
 
     @Test

@@ -83,11 +83,9 @@ final class Sessions {
             }
             if (spent.bytes.addAndGet(bytes) > ticket.getMaxBytes()) {
                 throw Errors.refused(
-                        "Job "
-                                + spent.job
-                                + " has sent the "
+                        "This backup would send more than the "
                                 + ticket.getMaxBytes()
-                                + " bytes that its ticket allows: all that was left of its client's quota, if that has one",
+                                + " bytes that are left of its client's quota, or without one of the job's own limit",
                         "See: holdfast client show "
                                 + ticket.getFields().getClientName()
                                 + ". Raise its --quota, or back up less");

@@ -207,7 +207,8 @@ class StolenAgentTest extends StorageContract {
                         refused(
                                 () -> putAll(evil, second, List.of(TestFrames.data(2, 100_000))),
                                 ErrorDetail.Code.REFUSED))
-                .hasMessageContaining("quota");
+                .hasMessageContaining(
+                        "would send more than the 150000 bytes that are left of its client's quota");
         assertThat(service.end(List.of(new UUID(8, 1)))).containsExactly((long) frame.length);
     }
 
