@@ -106,6 +106,18 @@ class PoolBadLuckTest {
         become("b");
     }
 
+    @Test
+    void nothingIsHandedOverToAMemberThatMayNeverJoin() throws IOException {
+        pool.backUp(piece);
+        pool.wish("a", "b");
+        pool.running().forEach(pool::pass);
+        for (int round = 0; round < 3; round++) {
+            var _ = pool.at("a").collect();
+        }
+        become("a");
+        pool.restores(piece);
+    }
+
     /** The other site may have lost it. Then no mark lets it go here, and no move must. */
     @Test
     void whatHasExpiredAtThisSiteAloneMovesAlong() throws IOException {

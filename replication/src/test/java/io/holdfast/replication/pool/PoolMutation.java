@@ -33,7 +33,6 @@ public enum PoolMutation {
     BELIEVES_WHAT_IS_SAID_OF_AN_OLD_MAP(PoolStanding.class, "mark"),
     FORGETS_WHO_LEAVES(PoolResource.class, "switched"),
     LETS_GO_WHO_STILL_WRITES(PoolStanding.class, "areLeaversQuiet"),
-    COLLECTS_IN_AN_UNSETTLED_POOL(PoolStanding.class, "unsettled"),
     DROPS_WHAT_NOBODY_HAS_TAKEN(Pooling.Shared.class, "handedOver");
 
     private final String type;
@@ -66,10 +65,6 @@ public enum PoolMutation {
 
     public static boolean areLeaversQuiet(PoolResource pool, Map<String, PoolStanding> heard) {
         return true;
-    }
-
-    public static List<String> unsettled(PoolResource pool, Map<String, PoolStanding> heard) {
-        return List.of();
     }
 
     public static Set<ChunkId> handedOver(Pooling.Shared shared) {
