@@ -130,6 +130,8 @@ class PoolBadLuckTest {
 
         newDisk("c");
         become("b"); // nobody waits for it
+        pool.at("b").kill(); // ends what a read that was cut may still pin
+        pool.at("b").start();
         pool.collect();
         assertThat(pool.at("b").store.inventory()).isEmpty();
     }
