@@ -1,5 +1,10 @@
 package io.holdfast.chunk;
 
+import java.util.Comparator;
+import java.util.Map;
+import java.util.WeakHashMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import io.holdfast.chunk.gc.FrameSet;
 import io.holdfast.chunk.gc.Waiting;
 import java.io.IOException;
@@ -13,16 +18,68 @@ import java.util.stream.LongStream;
 /**
  * Frames that a walk has seen named, and has not found in the store: eight bytes for each, of a hash that no client can foresee. Beyond
  * {@value #MOST} it knows no more. Not thread-safe.
+ *
+ * <p>A client chooses its manifest, and how many sessions read it. So a process finds them for one session at a time, and first
+ * forgets the largest of the others until half as many are left. Who needs those again finds them anew.
  */
 final class NamedElsewhere {
     private static final int MOST = 8 << 20;
+    private static final Lock FINDING = new ReentrantLock(true);
+    private static final Map<NamedElsewhere, long[]> KEPT = new WeakHashMap<>();
 
     private final MessageDigest sha256 = Frame.sha256();
     private final byte[] salt = UUID.randomUUID().toString().getBytes(StandardCharsets.US_ASCII);
-    private final long[] hashes;
+    private final ClientView.Frames frames;
+    private final FrameSet parents;
+    private final int most;
 
-    /** Reads each of these frames that has children. */
-    NamedElsewhere(ClientView.Frames frames, FrameSet parents) throws IOException {
+    /** @param parents each of them that has children is read, when the first question comes */
+    NamedElsewhere(ClientView.Frames frames, FrameSet parents) {
+        this(frames, parents, MOST);
+    }
+
+    NamedElsewhere(ClientView.Frames frames, FrameSet parents, int most) {
+        this.frames = frames;
+        this.parents = parents;
+        this.most = most;
+    }
+
+    private long[] hashes() throws IOException {
+        synchronized (KEPT) {
+            long[] kept = KEPT.get(this);
+            if (kept != null) {
+                return kept;
+            }
+        }
+        FINDING.lock();
+        try {
+            makeRoom();
+            long[] hashes = find();
+            synchronized (KEPT) {
+                KEPT.put(this, hashes);
+            }
+            return hashes;
+        } finally {
+            FINDING.unlock();
+        }
+    }
+
+    private void makeRoom() {
+        synchronized (KEPT) {
+            long left = most / 2;
+            for (long[] kept :
+                    KEPT.values().stream()
+                            .sorted(Comparator.comparingInt(one -> one.length))
+                            .toList()) {
+                left -= kept.length;
+                if (left < 0) {
+                    KEPT.values().remove(kept);
+                }
+            }
+        }
+    }
+
+    private long[] find() throws IOException {
         Waiting waiting = new Waiting();
         parents.forEach(number -> {
             if (frames.kind(number) != FrameKind.DATA) {
@@ -31,7 +88,7 @@ final class NamedElsewhere {
         });
         LongStream.Builder found = LongStream.builder();
         int count = 0;
-        while (!waiting.isEmpty() && count < MOST) {
+        while (!waiting.isEmpty() && count < most) {
             try {
                 for (ChunkId child : frames.children(frames.id(waiting.next()))) {
                     int number = frames.find(child);
@@ -44,12 +101,13 @@ final class NamedElsewhere {
                 // Whoever reads that node is told so.
             }
         }
-        this.hashes = found.build().toArray();
+        long[] hashes = found.build().toArray();
         Arrays.sort(hashes);
+        return hashes;
     }
 
-    boolean contains(ChunkId id) {
-        return Arrays.binarySearch(hashes, hash(id)) >= 0;
+    boolean contains(ChunkId id) throws IOException {
+        return Arrays.binarySearch(hashes(), hash(id)) >= 0;
     }
 
     private long hash(ChunkId id) {
