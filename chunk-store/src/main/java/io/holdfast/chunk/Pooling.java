@@ -1,6 +1,7 @@
 package io.holdfast.chunk;
 
 import io.holdfast.chunk.gc.FrameSet;
+import java.time.Instant;
 import java.util.Optional;
 import io.holdfast.chunk.gc.EndedJobs;
 import java.io.IOException;
@@ -32,12 +33,25 @@ public interface Pooling {
     }
 
     /**
-     * Whether a client that has stored a chunk in the pool may learn that it is at this member. Not where another one owns it,
-     * and answers: then it is here because somebody else had sent it.
+     * Told before a PIECE frame is appended, or when a store has proved one alone.
+     *
+     * @param map by which this member's share of it was proved; empty where that is no matter
+     * @param own whether that was in a session of its client
      */
-    default boolean mayTell(ChunkId chunk) {
-        return true;
+    default void keeps(ChunkId piece, String map, boolean own) {}
+
+    /** What a backup that opens its session now may find here of its client's own. */
+    default Sight sight(Instant ordered) {
+        return new Sight(_ -> true, _ -> true);
     }
+
+    /**
+     * All else may be here, or be here by now, only because somebody else has sent the same chunks.
+     *
+     * @param pieces the PIECE frames that it may build on
+     * @param chunks those below them of which it may learn that they are here
+     */
+    record Sight(Predicate<ChunkId> pieces, Predicate<ChunkId> chunks) {}
 
     /** False while this member does not know that it has its share, or another one is silent or hurt. */
     default boolean isSound() {

@@ -1,5 +1,10 @@
 package io.holdfast.agent.storage;
 
+import io.grpc.Status;
+import io.grpc.Context;
+import io.holdfast.chunk.Pooling;
+import java.util.HashMap;
+import java.util.function.Supplier;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.Alarms;
@@ -43,23 +48,30 @@ final class Commits {
     /** Of a PIECE frame: what its agent adds to what was ordered, keys and counts. */
     private static final int MAX_ADDED_BYTES = 8192;
 
+    /** Pieces that one question has a member walk. An agent names its last part, and the last backups of its sources. */
+    private static final int MOST_WALKED = 8;
+
     private final String self;
+    private final Supplier<Pooling> pooling;
     private final ContextCheck check;
     private final Sessions sessions;
     private final Alarms alarms;
     private final LongSupplier nanoClock;
     private final Map<PeerIdentity, Lock> turns = new ConcurrentHashMap<>();
+    private final Map<PeerIdentity, Lock> asking = new ConcurrentHashMap<>();
     private final Proofs proofs = new Proofs();
     private volatile PoolSeat seat = PoolSeat.NONE;
 
     /** @param self the id in this storage's certificate */
     Commits(
             String self,
+            Supplier<Pooling> pooling,
             ContextCheck check,
             Sessions sessions,
             Alarms alarms,
             LongSupplier nanoClock) {
         this.self = self;
+        this.pooling = pooling;
         this.check = check;
         this.sessions = sessions;
         this.alarms = alarms;
@@ -124,14 +136,20 @@ final class Commits {
             var question =
                     new ShareProof.Question(
                             share(session, absent), UUID.randomUUID(), new BitSet());
+            Map<ChunkId, Boolean> walked = new HashMap<>();
             for (int i = known.nextSetBit(0); i >= 0; i = known.nextSetBit(i + 1)) {
-                ChunkId root = PieceHeader.parse(session.store.read(pieces.get(i))).root();
-                known.set(i, session.store.prove(root, question).missing().isEmpty());
+                ChunkId piece = pieces.get(i);
+                if (walked.size() < MOST_WALKED && !walked.containsKey(piece)) {
+                    ChunkId root = PieceHeader.parse(session.store.read(piece)).root();
+                    walked.put(piece, session.store.prove(root, question).missing().isEmpty());
+                }
+                known.set(i, walked.getOrDefault(piece, false));
             }
         }
         return known;
     }
 
+    /** Asked at each step of a walk; so it also ends one that no client waits for any more. */
     private Predicate<ChunkId> share(Sessions.Session session, List<String> absent) {
         if (absent.size() >= PoolMap.MAX_MEMBERS || absent.contains(self)) {
             throw Errors.refused(
@@ -140,7 +158,16 @@ final class Commits {
         }
         PoolMap map = PoolMap.parse(session.ticket.getPool());
         Set<String> without = Set.copyOf(absent);
-        return id -> map.owner(id.prefix(), without).node().equals(self);
+        Context call = session.purpose == Purpose.BACKUP ? Context.current() : Context.ROOT;
+        return id -> {
+            if (session.ended()) {
+                throw Sessions.ended(session.id);
+            }
+            if (call.isCancelled()) {
+                throw Status.CANCELLED.asRuntimeException();
+            }
+            return map.owner(id.prefix(), without).node().equals(self);
+        };
     }
 
     CommitPieceReply commit(CommitPieceRequest request) throws IOException {
@@ -162,9 +189,11 @@ final class Commits {
                                 session,
                                 request,
                                 asked -> answer(asked, session, piece));
+                // Each holds the answers of all members while it waits for the slowest.
+                Question<CommitPieceReply> run = _ -> commit.run();
                 return request.getProveOnly()
-                        ? commit.run()
-                        : proofs.alone(piece.id(), commit::run);
+                        ? oneAtATime(asking, session, run)
+                        : proofs.alone(piece.id(), () -> oneAtATime(asking, session, run));
             }
             if (request.getProveOnly()) {
                 throw Errors.refused(
@@ -174,7 +203,14 @@ final class Commits {
                 requireStaying(session);
             }
             byte[] frame = request.getFrame().toByteArray();
+            boolean own = session.purpose == Purpose.BACKUP;
+            if (!own) {
+                pooling.get().keeps(piece.id(), "", false);
+            }
             List<ChunkId> missing = inTurn(session, store -> proofs.commit(store, frame));
+            if (own && missing.isEmpty()) {
+                pooling.get().keeps(piece.id(), "", true);
+            }
             return CommitPieceReply.newBuilder().setMissing(Wire.bytes(missing)).build();
         }
     }
@@ -211,7 +247,15 @@ final class Commits {
     private ProveShareReply answer(
             ProveShareRequest request, Sessions.Session session, PieceHeader piece)
             throws IOException {
+        if (session.ended()) {
+            throw Sessions.ended(session.id);
+        }
+        if (request.getStay()) {
+            return ProveShareReply.getDefaultInstance();
+        }
         if (request.getKeep()) {
+            pooling.get()
+                    .keeps(piece.id(), session.ticket.getPool(), session.purpose == Purpose.BACKUP);
             session.store.keep(request.getFrame().toByteArray());
             return ProveShareReply.getDefaultInstance();
         }
@@ -247,6 +291,12 @@ final class Commits {
 
     /** What may read millions of nodes: of one client there is one such question at a time. */
     <B> B inTurn(Sessions.Session session, Question<B> question) throws IOException {
+        return oneAtATime(turns, session, question);
+    }
+
+    private static <B> B oneAtATime(
+            Map<PeerIdentity, Lock> turns, Sessions.Session session, Question<B> question)
+            throws IOException {
         if (!session.peer.role().equals(PeerIdentity.AGENT)) {
             return question.ask(session.store);
         }

@@ -28,7 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One commit in a pool, at the member that was asked. Every member that the sender has not left out proves its share, in the
- * view of the sender's session there. Only then any of them keeps the PIECE frame. So a PIECE at one member means, as in a
+ * view of the sender's session there. Only then, and if all these sessions are still open, any of them keeps the PIECE frame.
+ * So a PIECE at one member means, as in a
  * single store, that the piece was whole; and no client can have a piece completed by what others have stored.
  */
 final class PoolCommit {
@@ -74,7 +75,12 @@ final class PoolCommit {
 
     CommitPieceReply run() throws IOException {
         List<ChunkId> missing = prove();
-        if (silent.isEmpty() && missing.isEmpty() && !request.getProveOnly()) {
+        boolean whole = missing.isEmpty() && !request.getProveOnly();
+        if (whole && silent.isEmpty()) {
+            // A sender can hold up one proof, and meanwhile have another member's share swept.
+            var _ = ask(question.toBuilder().setStay(true).build());
+        }
+        if (whole && silent.isEmpty()) {
             var _ = ask(question.toBuilder().setKeep(true).build());
         }
         return CommitPieceReply.newBuilder()

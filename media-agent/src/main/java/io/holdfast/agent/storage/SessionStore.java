@@ -1,5 +1,7 @@
 package io.holdfast.agent.storage;
 
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.Optional;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.ShareProof;
@@ -112,6 +114,7 @@ interface SessionStore {
                 pieces,
                 new UUID(0, 0),
                 List.of(),
+                _ -> false,
                 content,
                 pool);
     }
@@ -122,15 +125,23 @@ interface SessionStore {
      * @param client whose session this is
      * @param pieces that its ticket names. Agents have told the cluster of them, so each is looked at, whose
      *     it is
+     * @param seen the pieces that it may build on, if they are the client's
      */
     static SessionStore writing(
             ChunkStore store,
             UUID session,
             UUID client,
             List<ChunkId> pieces,
+            Predicate<ChunkId> seen,
             Optional<ClientView.InPool> pool) {
         return new OfClient(
-                new Discreet(store.mendedFrames(session)), List.of(), client, pieces, false, pool);
+                new Discreet(store.mendedFrames(session)),
+                List.of(),
+                client,
+                pieces,
+                seen,
+                false,
+                pool);
     }
 
     /** A client's view. Its pieces are looked at when the first question comes. */
@@ -142,6 +153,7 @@ interface SessionStore {
         private final ClientView view;
         private final boolean pooled;
         private final UUID client;
+        private final Predicate<ChunkId> seen;
         private final boolean content;
         private List<ChunkId> named;
 
@@ -150,6 +162,7 @@ interface SessionStore {
                 List<ChunkId> pieces,
                 UUID client,
                 List<ChunkId> named,
+                Predicate<ChunkId> seen,
                 boolean content,
                 Optional<ClientView.InPool> pool) {
             this.frames = frames;
@@ -157,12 +170,13 @@ interface SessionStore {
             this.pooled = pool.isPresent();
             this.client = client;
             this.named = named;
+            this.seen = seen;
             this.content = content;
         }
 
         private synchronized ClientView view() throws IOException {
             if (!named.isEmpty()) {
-                var _ = view.add(client, named);
+                var _ = view.add(client, named.stream().filter(seen).toList());
                 named = List.of();
             }
             return view;
@@ -170,7 +184,14 @@ interface SessionStore {
 
         @Override
         public BitSet know(List<ChunkId> pieces) throws IOException {
-            return view().add(client, pieces);
+            int[] places =
+                    IntStream.range(0, pieces.size())
+                            .filter(i -> seen.test(pieces.get(i)))
+                            .toArray();
+            BitSet known = new BitSet();
+            view().add(client, IntStream.of(places).mapToObj(pieces::get).toList()).stream()
+                    .forEach(i -> known.set(places[i]));
+            return known;
         }
 
         @Override

@@ -1,5 +1,8 @@
 package io.holdfast.agent.storage;
 
+import io.holdfast.chunk.Pooling;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import io.holdfast.agent.proto.v1.ProveShareReply;
 import io.holdfast.agent.proto.v1.ProveShareRequest;
@@ -200,7 +203,9 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         nanoClock,
                         this::begin,
                         store::release);
-        this.commits = new Commits(tls.identity().id(), check, sessions, alarms, nanoClock);
+        this.commits =
+                new Commits(
+                        tls.identity().id(), store::pooling, check, sessions, alarms, nanoClock);
         this.putStreams =
                 new Slots(
                         "streams of frames", limits.putStreams(), limits.each(limits.putStreams()));
@@ -477,29 +482,41 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         store.begin(session);
         List<ChunkId> pieces = Wire.chunkIds(ticket.getPieces(), Tickets.MAX_PIECES);
         // Also without a map: who restores so is given the chunks of the other members by this one.
-        Optional<ClientView.InPool> pool =
-                ticket.getPool().isEmpty() && !store.pooling().isPooled()
-                        ? Optional.empty()
-                        : Optional.of(inPool(purpose, ticket));
+        boolean pooled = !ticket.getPool().isEmpty() || store.pooling().isPooled();
         return switch (purpose) {
             case REPLICATE -> SessionStore.whole(store, session);
             case RESTORE ->
-                    SessionStore.reading(store, session, pieces, !ticket.getNamesOnly(), pool);
-            default ->
-                    SessionStore.writing(
+                    SessionStore.reading(
                             store,
                             session,
-                            Wire.uuid(ticket.getClient(), "client id"),
                             pieces,
-                            pool);
+                            !ticket.getNamesOnly(),
+                            pooled
+                                    ? Optional.of(new ClientView.InPool(_ -> true, _ -> true))
+                                    : Optional.empty());
+            default -> {
+                Pooling.Sight sight =
+                        store.pooling()
+                                .sight(
+                                        Instant.EPOCH
+                                                .plus(ticket.getEndMicros(), ChronoUnit.MICROS)
+                                                .minus(Tickets.LIFE));
+                yield SessionStore.writing(
+                        store,
+                        session,
+                        Wire.uuid(ticket.getClient(), "client id"),
+                        pieces,
+                        sight.pieces(),
+                        pooled ? Optional.of(inPool(ticket, sight)) : Optional.empty());
+            }
         };
     }
 
-    /** A backup does not see its own job's piece come to a member that it has left out: how long that takes says what was there. */
-    private ClientView.InPool inPool(Purpose purpose, TicketBody ticket) {
+    /** Whatever the clocks say, a backup does not see its own job's piece come to a member that it has left out. */
+    private static ClientView.InPool inPool(TicketBody ticket, Pooling.Sight sight) {
         return new ClientView.InPool(
                 piece -> piece.part() || !ticket.getJob().equals(Wire.bytes(piece.job())),
-                chunk -> purpose == Purpose.RESTORE || store.pooling().mayTell(chunk));
+                sight.chunks());
     }
 
     private OpenSessionReply open(OpenSessionRequest request) {

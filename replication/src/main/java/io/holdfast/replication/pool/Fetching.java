@@ -185,6 +185,7 @@ final class Fetching implements AutoCloseable {
                 // here before.
                 fetchBelow(piece);
                 requireRoom();
+                store.pooling().keeps(piece.id(), "", false);
                 frames.appendPiece(piece.frame());
                 share.sent(1, piece.frame().length);
             }

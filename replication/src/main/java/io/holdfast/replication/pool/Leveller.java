@@ -1,6 +1,7 @@
 package io.holdfast.replication.pool;
 
 import io.holdfast.chunk.StoreException;
+import java.time.Instant;
 import java.util.function.LongSupplier;
 import io.holdfast.agent.piece.Pace;
 import io.holdfast.agent.storage.Answers;
@@ -8,7 +9,6 @@ import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.CollectedStore;
-import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Pooling;
@@ -67,6 +67,7 @@ public final class Leveller implements Pooling, AutoCloseable {
     private final Function<PoolMap.Member, MemberClient> dial;
     private final Mender.Other far;
     private final Sources near;
+    private final Arrivals arrivals;
     private final IntSupplier writers;
     private final InstantSource clock;
     private final Rounds rounds = new Rounds(MOST_REST);
@@ -116,6 +117,7 @@ public final class Leveller implements Pooling, AutoCloseable {
             InstantSource clock,
             LongSupplier nanos) {
         this.near = new Sources(this::others, nanos);
+        this.arrivals = new Arrivals(store, record, clock);
         this.self = self;
         this.store = store;
         this.record = record;
@@ -149,23 +151,7 @@ public final class Leveller implements Pooling, AutoCloseable {
 
     /** Where a mender finds frames: at the other members, then at the other site. */
     public Mender.Other sources() {
-        Sources all =
-                new Sources(() -> {
-                    Map<String, Mender.Other> stores = others();
-                    stores.put("the other site", far);
-                    return stores;
-                });
-        return new Mender.Other() {
-            @Override
-            public void read(List<ChunkId> ids, Mender.Sink sink) throws IOException {
-                (isPooled() ? all : far).read(ids, sink);
-            }
-
-            @Override
-            public List<ChunkStore.Tailed> tail(LogPosition from) throws IOException {
-                return far.tail(from);
-            }
-        };
+        return Sources.forMending(this::others, far, this::isPooled);
     }
 
     @Override
@@ -264,10 +250,20 @@ public final class Leveller implements Pooling, AutoCloseable {
     }
 
     @Override
-    public boolean mayTell(ChunkId chunk) {
-        return pool().map(pool -> pool.map().owner(chunk.prefix(), Set.of()).node())
-                .map(owner -> owner.equals(self) || isSilent(owner))
-                .orElse(true);
+    public void keeps(ChunkId piece, String map, boolean own) {
+        arrivals.keeps(piece, map, own);
+    }
+
+    /** A chunk is told of where this member owns it, or stands in. */
+    @Override
+    public Sight sight(Instant ordered) {
+        Optional<PoolMap> map = pool().map(PoolResource::map);
+        return new Sight(
+                arrivals.seenBy(ordered, piece -> result.skipped().contains(piece)),
+                chunk ->
+                        map.map(by -> by.owner(chunk.prefix(), Set.of()).node())
+                                .map(owner -> owner.equals(self) || isSilent(owner))
+                                .orElse(true));
     }
 
     /** The PIECE frames of which it should have a share by now: those that the record names, and older ones that it has. */
@@ -633,7 +629,9 @@ public final class Leveller implements Pooling, AutoCloseable {
                                 + piece.get().record().piece()
                                 + ", which the pool has not. Who joins needs an empty store: move its folder away, then: holdfast storage give-up --help");
             }
-            if (!fetching.complete(piece.get())) {
+            if (fetching.complete(piece.get())) {
+                arrivals.levelled(id);
+            } else {
                 skipped.add(id);
             }
         }

@@ -1,5 +1,8 @@
 package io.holdfast.replication.pool;
 
+import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.ChunkStore;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import io.holdfast.agent.storage.Answers;
 import io.holdfast.chunk.ChunkId;
@@ -112,5 +115,27 @@ public final class Sources implements Mender.Other {
                             why));
             return Optional.of(why);
         }
+    }
+
+    /** While a store is in a pool, the other members and then the other site; else that alone. */
+    static Mender.Other forMending(
+            Supplier<Map<String, Mender.Other>> members, Mender.Other far, BooleanSupplier pooled) {
+        Sources all =
+                new Sources(() -> {
+                    Map<String, Mender.Other> stores = members.get();
+                    stores.put("the other site", far);
+                    return stores;
+                });
+        return new Mender.Other() {
+            @Override
+            public void read(List<ChunkId> ids, Mender.Sink sink) throws IOException {
+                (pooled.getAsBoolean() ? all : far).read(ids, sink);
+            }
+
+            @Override
+            public List<ChunkStore.Tailed> tail(LogPosition from) throws IOException {
+                return far.tail(from);
+            }
+        };
     }
 }

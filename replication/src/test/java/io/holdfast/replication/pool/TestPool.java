@@ -1,15 +1,17 @@
 package io.holdfast.replication.pool;
 
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.ClientView;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.function.Consumer;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.holdfast.agent.storage.Share;
-import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.CollectedStore;
 import java.io.RandomAccessFile;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.file.DirectoryStream;
 import java.nio.charset.StandardCharsets;
 import io.holdfast.replication.ship.TestFrames;
@@ -85,6 +87,9 @@ final class TestPool implements AutoCloseable {
     private static final Alarms NOBODY = (_, _, _) -> {};
     private static final Supplier<RequestContext> CONTEXTS = Wire.contexts(CLUSTER, () -> ONE);
 
+    private static final Endpoint NOWHERE = Endpoint.of("127.0.0.1", 1);
+
+    private List<String> leftOut = List.of();
     private final Path folder;
     private final Map<String, Member> members = new TreeMap<>();
     private final Map<String, ChannelCache> channels = new ConcurrentHashMap<>();
@@ -128,6 +133,9 @@ final class TestPool implements AutoCloseable {
 
         /** What its node's record says while that is behind. */
         volatile PoolResource stale;
+
+        /** Told before a session reads a frame. */
+        volatile Consumer<ChunkId> reads = _ -> {};
 
         private int port;
 
@@ -201,7 +209,10 @@ final class TestPool implements AutoCloseable {
                                     is.freeFrames());
                         }
                         try {
-                            return method.invoke(real, arguments);
+                            Object result = method.invoke(real, arguments);
+                            return result instanceof ClientView.Frames frames
+                                    ? watched(frames)
+                                    : result;
                         } catch (InvocationTargetException e) {
                             throw e.getCause();
                         }
@@ -211,6 +222,16 @@ final class TestPool implements AutoCloseable {
                             getClass().getClassLoader(),
                             new Class<?>[] {CollectedStore.class},
                             handler);
+        }
+
+        private ClientView.Frames watched(ClientView.Frames frames) {
+            return new ClientView.LentOn(frames) {
+                @Override
+                public byte[] read(ChunkId id) throws IOException {
+                    reads.accept(id);
+                    return super.read(id);
+                }
+            };
         }
 
         void kill() throws IOException {
@@ -459,6 +480,19 @@ final class TestPool implements AutoCloseable {
                 TicketBody.newBuilder().setPieces(Wire.bytes(Frame.id(piece.header()))));
     }
 
+    /** A session of the piece's client that leaves out all members but these. */
+    Job beginAt(TestFrames.Piece piece, String... nodes) throws IOException {
+        leftOut =
+                record.map().nodes().stream()
+                        .filter(node -> !List.of(nodes).contains(node))
+                        .toList();
+        try {
+            return begin(piece, List.of());
+        } finally {
+            leftOut = List.of();
+        }
+    }
+
     private Job open(TestFrames.Piece piece, Purpose purpose, TicketBody.Builder body)
             throws IOException {
         PieceHeader header = PieceHeader.parse(piece.header());
@@ -479,7 +513,16 @@ final class TestPool implements AutoCloseable {
                                 .setPool(map.print())
                                 .build(),
                         identity(PeerIdentity.NODE, "l1"));
-        PoolClient pool = client(PeerIdentity.AGENT, client.toString(), map);
+        PoolClient pool =
+                new PoolClient(
+                        map,
+                        member ->
+                                client(
+                                        PeerIdentity.AGENT,
+                                        client.toString(),
+                                        leftOut.contains(member.node())
+                                                ? new PoolMap.Member(member.node(), NOWHERE)
+                                                : member));
         return new Job(
                 pool,
                 pool.openSession(

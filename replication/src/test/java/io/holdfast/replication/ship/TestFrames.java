@@ -1,5 +1,6 @@
 package io.holdfast.replication.ship;
 
+import java.io.IOException;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.Frame;
@@ -82,7 +83,21 @@ public final class TestFrames {
         return piece(new UUID(66, 6), seed, chunks);
     }
 
+    /** The same as a part piece. */
+    public static Piece asPart(Piece whole) throws IOException {
+        PieceHeader header = PieceHeader.parse(whole.header());
+        return piece(
+                header.record().client(),
+                header.job().getLeastSignificantBits(),
+                whole.chunks(),
+                true);
+    }
+
     private static Piece piece(UUID client, long seed, List<byte[]> frames) {
+        return piece(client, seed, frames, false);
+    }
+
+    private static Piece piece(UUID client, long seed, List<byte[]> frames, boolean part) {
         List<ChunkId> children = frames.stream().map(TestFrames::id).toList();
         byte[] plain = ("node " + seed).getBytes(java.nio.charset.StandardCharsets.UTF_8);
         Sealer.Sealed node;
@@ -105,7 +120,7 @@ public final class TestFrames {
                                         "main",
                                         Map.of()),
                                 new UUID(8, seed),
-                                false,
+                                part,
                                 Chunking.DEFAULT,
                                 node.reference(),
                                 KEYS)

@@ -1,0 +1,216 @@
+package io.holdfast.replication.pool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.holdfast.agent.storage.PoolClient;
+import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.replication.ship.TestFrames;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What one stolen client may not learn of a pool of a, b and c, and not do to it. */
+@Tag("slow")
+class PoolThiefTest {
+    @TempDir Path folder;
+    private TestPool pool;
+    private final TestFrames.Piece guess = TestFrames.ofAnother(1, 30, 20);
+    private final ChunkId header = Frame.id(guess.header());
+    private final ChunkId node = Frame.id(guess.node());
+    private long jobs = 100;
+
+    @BeforeEach
+    void start() throws IOException {
+        pool = new TestPool(folder, "a", "b", "c");
+        pool.wish("a", "b", "c");
+        pool.settle();
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        pool.close();
+    }
+
+    private TestPool.Job nextJob(String... at) throws IOException {
+        return pool.beginAt(TestFrames.ofAnother(jobs++, 1), at);
+    }
+
+    private static boolean knows(TestPool.Job job, ChunkId piece) throws IOException {
+        return job.pool().know(job.session(), List.of(piece)).get(0);
+    }
+
+    /** How many of the guesses a job is told to be there, once it has named the piece. */
+    private int told(TestPool.Job job, ChunkId piece) throws IOException {
+        var _ = knows(job, piece);
+        List<ChunkId> ids = guess.chunks().stream().map(Frame::id).toList();
+        return ids.size() - job.pool().missing(job.session(), ids).cardinality();
+    }
+
+    /** Lets a victim have the guesses that c owns, and takes c out. */
+    private void changeOwners() throws IOException {
+        pool.backUp(
+                TestFrames.piece(
+                        2,
+                        guess.chunks().stream()
+                                .filter(chunk ->
+                                        pool.record.map().isOwner("c", Frame.id(chunk).prefix()))
+                                .toList()));
+        pool.wish("a", "b");
+        pool.settle();
+    }
+
+    @Test
+    void nobodyKeepsAPieceWhoseShareWasLetGoAfterItsProof() throws Exception {
+        List<String> order = new ArrayList<>(List.of("a", "b", "c"));
+        String asked = pool.record.map().owner(header.prefix(), Set.of()).node();
+        order.remove(asked);
+        String other = order.getFirst();
+        UUID id = PieceHeader.parse(guess.header()).job();
+        CompletableFuture<Void> walked = new CompletableFuture<>();
+        try (TestPool.Job job = pool.begin(guess, List.of())) {
+            job.send(guess.below());
+            pool.at(other).reads = _ -> walked.complete(null);
+            pool.at(asked).reads =
+                    _ -> {
+                        pool.at(asked).reads = _ -> {};
+                        walked.join();
+                        // Waits for the client's turn there, so the proof is over.
+                        assertThat(missingAt(job, other)).isFalse();
+                        var _ = pool.at(other).service.end(List.of(id));
+                    };
+            assertThat(job.commit(guess)).isNotEmpty();
+        }
+        assertThat(pool.running()).noneMatch(member -> member.store.holds(header));
+    }
+
+    private boolean missingAt(TestPool.Job job, String member) {
+        ChunkId own =
+                guess.chunks().stream()
+                        .map(Frame::id)
+                        .filter(id -> pool.record.map().isOwner(member, id.prefix()))
+                        .findFirst()
+                        .orElseThrow();
+        try {
+            return job.pool().missing(job.session(), List.of(own)).get(0);
+        } catch (RemoteException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    @Test
+    void oneQuestionWalksFewManifestsAndEachOnce() throws IOException {
+        List<ChunkId> pieces = new ArrayList<>(Collections.nCopies(500, pool.backUp(guess)));
+        for (int i = 0; i < 8; i++) {
+            pieces.add(pool.backUp(TestFrames.ofAnother(10 + i, 1, 1)));
+        }
+        AtomicInteger reads = new AtomicInteger();
+        pool.at("a").reads = id -> reads.addAndGet(id.equals(node) ? 1 : 0);
+        try (TestPool.Job job = nextJob("a", "b", "c")) {
+            assertThat(job.pool().know(job.session(), pieces).nextClearBit(0)).isEqualTo(507);
+        }
+        assertThat(reads).as("for the view, and for the proof").hasValue(2);
+    }
+
+    @Test
+    void aWalkEndsWithItsJob() throws IOException {
+        pool.backUp(guess);
+        try (TestPool.Job job = nextJob("a")) {
+            pool.at("a").reads = _ -> pool.at("a").service.end(pool.at("a").service.jobs());
+            assertThatThrownBy(() -> knows(job, header)).hasMessageContaining("is not open");
+        }
+    }
+
+    @Test
+    void theNextJobDoesNotWatchAPieceComeToAMember() throws IOException {
+        try (TestPool.Job job = pool.beginAt(guess, "a")) {
+            job.send(guess.below());
+            assertThat(job.commit(guess)).isEmpty();
+        }
+        try (TestPool.Job job = nextJob("a", "b", "c")) {
+            pool.settle();
+            assertThat(pool.at("b").store.holds(header)).isTrue();
+            assertThat(knows(job, header)).isFalse();
+        }
+        try (TestPool.Job job = nextJob("a", "b", "c")) {
+            assertThat(knows(job, header)).isTrue();
+        }
+    }
+
+    @Test
+    void noJobSeesAPartThatTheOtherSiteHasSent() throws IOException {
+        TestFrames.Piece part = TestFrames.asPart(guess);
+        PoolClient shipper = pool.client(PeerIdentity.STORAGE, "d1", pool.record.map());
+        try (TestPool.Job job = new TestPool.Job(shipper, shipper.replicate(UUID.randomUUID()))) {
+            job.send(part.below());
+            assertThat(job.commit(part)).isEmpty();
+        }
+        try (TestPool.Job job = nextJob("a", "b", "c")) {
+            assertThat(told(job, Frame.id(part.header()))).isZero();
+        }
+    }
+
+    @Test
+    void aPartIsBuiltOnUntilItsChunksHaveOtherOwners() throws IOException {
+        ChunkId part = pool.backUp(TestFrames.asPart(guess));
+        try (TestPool.Job job = nextJob("a", "b", "c")) {
+            assertThat(knows(job, part)).isTrue();
+        }
+        changeOwners();
+        try (TestPool.Job job = nextJob("a", "b")) {
+            assertThat(told(job, part)).isZero();
+        }
+        pool.wish("a");
+        pool.settle();
+        try (TestPool.Job job = nextJob("a")) {
+            assertThat(told(job, part)).isZero();
+        }
+    }
+
+    @Test
+    void aPieceByAnOldMapIsBuiltOnOnceItIsLevelled() throws IOException {
+        try (TestPool.Job job = pool.begin(guess, List.of())) {
+            job.send(guess.below());
+            changeOwners();
+            assertThat(job.commit(guess)).isEmpty();
+        }
+        try (TestPool.Job job = nextJob("a", "b")) {
+            assertThat(told(job, header)).isZero();
+        }
+        pool.settle();
+        try (TestPool.Job job = nextJob("a", "b")) {
+            assertThat(told(job, header)).isEqualTo(guess.chunks().size());
+        }
+    }
+
+    /** Else it is a root again when the record forgets its job, and the others have swept their shares. */
+    @Test
+    void noJobKeepsAPieceAliveThatIsNoRoot() throws IOException {
+        pool.expired.add(pool.backUp(guess));
+        for (int night = 0; night < 3; night++) {
+            try (TestPool.Job job = nextJob("a")) {
+                assertThat(told(job, header)).isZero();
+            }
+            for (TestPool.Member member : pool.running()) {
+                pool.pass(member);
+                var _ = member.collect();
+            }
+        }
+        assertThat(pool.running()).noneMatch(member -> member.store.holds(header));
+    }
+}
