@@ -23,6 +23,7 @@ class CatalogsController {
 
     /** Data pieces of all catalogs, newest first, and which catalogs are silent. */
     @NodesToo("shows an operator what the leader knows")
+    @OwnersToo
     @Get("/pieces")
     CatalogApi.PieceList pieces(
             HttpRequest<?> request,
