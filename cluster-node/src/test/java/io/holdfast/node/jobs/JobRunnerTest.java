@@ -117,6 +117,10 @@ class JobRunnerTest {
     private int chatter;
 
     private JobRunner.Preparation preparation = (_, _) -> {};
+
+    /** Whether the fake agent knows how to stop a job. */
+    private volatile boolean stops;
+
     private CatalogDatabase catalog;
     private int storagePort;
     private int catalogPort;
@@ -198,7 +202,7 @@ class JobRunnerTest {
         int port =
                 own(GrpcServerHost.builder(certificate)
                                 .listen(new InetSocketAddress("127.10.11.22", 0))
-                                .service(new Fake(agent, chatter))
+                                .service(new Fake(agent, chatter, stops))
                                 .start())
                         .port();
         TestCluster cluster =
@@ -288,9 +292,11 @@ class JobRunnerTest {
     private static final class Fake extends MediaAgentGrpc.MediaAgentImplBase {
         private final Agent agent;
         private final int chatter;
+        private final boolean stops;
         private volatile boolean cancelled;
 
-        Fake(Agent agent, int chatter) {
+        Fake(Agent agent, int chatter, boolean stops) {
+            this.stops = stops;
             this.agent = agent;
             this.chatter = chatter;
         }
@@ -317,6 +323,10 @@ class JobRunnerTest {
 
         @Override
         public void cancel(CancelRequest request, StreamObserver<CancelReply> reply) {
+            if (!stops) {
+                super.cancel(request, reply);
+                return;
+            }
             cancelled = true;
             reply.onNext(CancelReply.getDefaultInstance());
             reply.onCompleted();
@@ -482,6 +492,7 @@ class JobRunnerTest {
     @Test
     void aJobThatIsCancelledInItsPushEndsThatAndDoesNotBegin() throws Exception {
         CountDownLatch pushes = new CountDownLatch(1);
+        stops = true;
         preparation =
                 (_, _) -> {
                     CountDownLatch stopped = new CountDownLatch(1);
