@@ -126,7 +126,10 @@ class PushIT {
         processes.kill(List.of("l1"));
         installation.kill("db1");
         says(0, "failover --yes --force");
-        says(0, "restore db1:tar://" + source + " --target tar://" + temp.resolve("back"));
+        String restore = "restore db1:tar://" + source + " --target tar://" + temp.resolve("back");
+        says(1, restore); // another machine has made the stream, and tar can give files away
+        assertThat(temp.resolve("back/plan")).doesNotExist();
+        says(0, restore + "?trusted");
         assertThat(temp.resolve("back/plan")).hasContent("of the first week");
         says(0, "method rollout tar 1.1");
         says(0, "backup db1 --wait-for local");
