@@ -149,14 +149,13 @@ record Binlogs(MariaDb server, Path folder) {
                 monitor, "", "GRANT SUPER, SET USER, BINLOG REPLAY ON *.* TO " + guest.account());
         for (String name :
                 logs.names().stream().sorted(Comparator.comparingInt(String::length)).toList()) {
+            long start =
+                    name.equals(from.group(1)) ? Long.parseLong(from.group(2)) : MAGIC.length() / 2;
             Program decoder =
                     server.server()
                             .program("mariadb-binlog", "nobody")
                             .mayStopReading()
-                            .and(
-                                    "--no-defaults",
-                                    "--stop-datetime="
-                                            + until.toString().replace('T', ' ').replace("Z", ""))
+                            .and("--no-defaults")
                             .and(
                                     name.equals(from.group(1))
                                             ? List.of("--start-position=" + from.group(2))
@@ -170,17 +169,26 @@ record Binlogs(MariaDb server, Path folder) {
                                 "--rewrite-db=" + original + "->" + copy,
                                 "--database=" + chosen,
                                 "-");
-                try (InputStream statements = choosing.output(monitor, logs.open(name))) {
+                try (InputStream statements =
+                        choosing.output(
+                                monitor,
+                                new BinlogUntil(logs.open(name), start, original, until))) {
                     guest.client(copy)
                             .run(
                                     monitor,
-                                    MariaDbEvents.inLog(new Lines(statements, naming::played)));
+                                    MariaDbEvents.inLog(
+                                            new Lines(
+                                                    new Lines(statements, new BinlogNames()),
+                                                    naming::played)));
                 }
             }
+            BinlogUntil log = new BinlogUntil(logs.open(name), start, original, until);
             try (InputStream statements =
-                    decoder.and("--base64-output=decode-rows", "-")
-                            .output(monitor, logs.open(name))) {
+                    decoder.and("--base64-output=decode-rows", "-").output(monitor, log)) {
                 new Lines(statements, naming::logged).transferTo(OutputStream.nullOutputStream());
+            }
+            if (log.reached()) {
+                return;
             }
         }
     }

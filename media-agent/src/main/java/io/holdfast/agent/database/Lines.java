@@ -26,7 +26,7 @@ final class Lines extends Blocks {
          * @param part with its line break, where the line ends in it; empty at the end of the stream
          * @param begins whether a line begins with it
          */
-        String of(String part, boolean begins);
+        String of(String part, boolean begins) throws IOException;
     }
 
     Lines(InputStream in, Filter filter) {

@@ -2,6 +2,7 @@ package io.holdfast.agent.database;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.Program;
 import java.io.IOException;
@@ -112,6 +113,31 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
                         + "' */");
     }
 
+    /**
+     * Locks a guest out, and disables its events, however its dump has worded them. Each keeps its definer: without that word it
+     * would become the administrator's.
+     */
+    void dismiss(MariaDb guest, String database, JobMonitor monitor) throws IOException {
+        sql(monitor, "", "REVOKE EVENT ON " + inGrant(database) + ".* FROM " + guest.account());
+        lockOut(guest, monitor);
+        String live =
+                "SELECT HEX(event_name) FROM information_schema.events WHERE event_schema = DATABASE() AND status <> 'DISABLED'";
+        StringBuilder alters = new StringBuilder();
+        for (String event : names(monitor, database, live)) {
+            alters.append(
+                    "ALTER DEFINER = %s EVENT %s DISABLE; "
+                            .formatted(guest.account(), quoted(event)));
+        }
+        if (!names(monitor, database, alters + live).isEmpty()) {
+            throw new JobFailed(
+                    "The events of this dump cannot be disabled; nothing was restored. Restore it as files, and read it");
+        }
+    }
+
+    private static String inGrant(String database) {
+        return quoted(database).replace("_", "\\_");
+    }
+
     /** The guest's account, as statements name it. */
     String account() {
         return "'%s'@'%s'"
@@ -129,11 +155,7 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
                 monitor,
                 "",
                 "CREATE USER %s IDENTIFIED BY '%s'; GRANT ALL ON %s.* TO %s"
-                        .formatted(
-                                as.account(),
-                                as.password(),
-                                quoted(database).replace("_", "\\_"),
-                                as.account()));
+                        .formatted(as.account(), as.password(), inGrant(database), as.account()));
         return as;
     }
 

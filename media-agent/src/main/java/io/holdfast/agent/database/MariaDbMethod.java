@@ -219,7 +219,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                         "A session of " + guest.account(),
                         lasting -> server.lockOut(guest, lasting));
                 guest.client(fresh).run(monitor, script);
-                server.lockOut(guest, monitor);
+                server.dismiss(guest, fresh, monitor);
                 String more = caveats.disabledEvents();
                 restoring.done();
                 return told

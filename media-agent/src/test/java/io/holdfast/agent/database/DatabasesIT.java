@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.net.ServerSocket;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -1068,5 +1069,100 @@ class DatabasesIT {
         complete(client.restore(backup, "files:///copy?IP:10.10.11.99"));
         assertThat(client.sh("cat nas/copy/a outside/a")).isEqualTo("far\nsecret");
         assertThat(client.sh("cat /proc/self/mountinfo")).doesNotContain(client.dir + "/nas");
+    }
+
+    @Test
+    void aThiefsClockDoesNotEndTheLogOfAnotherDatabase() throws Exception {
+        maria(
+                "",
+                "CREATE DATABASE pay; CREATE TABLE pay.t (v TEXT); INSERT INTO pay.t VALUES ('first')");
+        Backup first = client.backup("mariadb://pay").complete();
+        complete(
+                client.restore(
+                        forged("SET timestamp = 2100000000; CREATE TABLE t (x INT);"),
+                        "mariadb://look1",
+                        client::foreign));
+        maria("", "DROP DATABASE look1; INSERT INTO pay.t VALUES ('second')");
+        Instant moment = moment();
+        maria(
+                "",
+                "INSERT INTO pay.t VALUES ('late'); SET timestamp = 1000; INSERT INTO pay.t VALUES ('backdated'); FLUSH LOGS; INSERT INTO pay.t VALUES ('next log')");
+        Backup second = client.after(first, "mariadb://pay").complete();
+
+        complete(client.restore(second, "mariadb://pay2?until:" + moment));
+
+        assertThat(maria("pay2", "SELECT GROUP_CONCAT(v) FROM t")).isEqualTo("first,second");
+    }
+
+    @Test
+    void aThiefsSavepointRunsNothingInTheRestoreOfAnotherDatabase() throws Exception {
+        maria(
+                "",
+                "CREATE DATABASE books; CREATE TABLE books.t (v TEXT); CREATE TABLE books.m (x INT) ENGINE MyISAM; CREATE DATABASE third; CREATE TABLE third.t (v TEXT)");
+        Backup first = client.backup("mariadb://books").complete();
+        // A table without transactions makes the server log what is rolled back.
+        maria(
+                "books",
+                "BEGIN; INSERT INTO t VALUES ('kept'); SAVEPOINT Own; INSERT INTO t VALUES ('undone'); INSERT INTO m VALUES (1); ROLLBACK TO own; COMMIT");
+        String payload =
+                "; CREATE OR REPLACE DEFINER=root@localhost PROCEDURE p() INSERT INTO third.t VALUES (CURRENT_USER()); CALL p(); UPDATE t SET v = 0x7468696566; COMMIT; #";
+        loadSavepoint(payload);
+        Instant moment = moment();
+        loadSavepoint("\n/*!*/;\n" + payload);
+        Instant later = moment();
+        Backup second = client.after(first, "mariadb://books").complete();
+
+        complete(client.restore(second, "mariadb://books2?until:" + moment));
+        assertThat(maria("books2", "SELECT * FROM t")).isEqualTo("kept");
+        assertThat(failed(client.restore(second, "mariadb://books3?until:" + later)))
+                .contains("savepoint whose name");
+        assertThat(maria("third", "SELECT * FROM t")).isEmpty();
+        assertNothingIsLeft();
+    }
+
+    @Test
+    void anOddVariableOfAnotherDatabaseIsNotPlayed() throws Exception {
+        maria("", "CREATE DATABASE calm; CREATE DATABASE odd; CREATE TABLE odd.t (x INT)");
+        Backup first = client.backup("mariadb://calm").complete();
+        maria("odd", "SET binlog_format = STATEMENT, @plain = 1; INSERT INTO t VALUES (@plain)");
+        Instant moment = moment();
+        maria("odd", "SET binlog_format = STATEMENT, @`a``b` = 1; INSERT INTO t VALUES (@`a``b`)");
+        Instant later = moment();
+        Backup second = client.after(first, "mariadb://calm").complete();
+
+        complete(client.restore(second, "mariadb://calm2?until:" + moment));
+        assertThat(failed(client.restore(second, "mariadb://calm3?until:" + later)))
+                .contains("variable whose name");
+    }
+
+    /** The name is logged in UTF-8, with an odd number of high bytes before its doubled quote, and read in GBK. */
+    private static void loadSavepoint(String payload) throws Exception {
+        String hex =
+                HexFormat.of().formatHex(("SAVEPOINT `\u4e2d``" + payload + "`").getBytes("GBK"));
+        complete(
+                client.restore(
+                        forged(
+                                "CREATE TABLE t (x INT); SET NAMES gbk; SET @s = CONVERT(0x"
+                                        + hex
+                                        + " USING gbk); BEGIN; INSERT INTO t VALUES (1); EXECUTE IMMEDIATE @s; INSERT INTO t VALUES (2); COMMIT;"),
+                        "mariadb://look2",
+                        client::foreign));
+        maria("", "DROP DATABASE look2");
+    }
+
+    @Test
+    void aThiefsEventIsDisabledHoweverItIsWorded() throws Exception {
+        Backup dump =
+                forged(
+                        "CREATE TABLE t (x INT); CREATE EVENT e ON SCHEDULE EVERY 1 SECOND DO INSERT INTO t VALUES (1);");
+
+        assertThat(complete(client.restore(dump, "mariadb://look_3", client::foreign)).getMessage())
+                .contains("events are disabled: e.");
+
+        assertThat(
+                        maria(
+                                "look_3",
+                                "SELECT status, definer FROM information_schema.events WHERE event_schema = DATABASE()"))
+                .startsWith("DISABLED\tholdfast_guest_");
     }
 }
