@@ -33,10 +33,11 @@ public record PoolStanding(String pool, boolean level, boolean drained, boolean 
     public static PoolResource next(PoolResource pool, Map<String, PoolStanding> heard) {
         String mark = mark(pool);
         List<PoolStanding> level =
-                pool.goal().nodes().stream()
-                        .filter(heard::containsKey)
-                        .map(heard::get)
-                        .filter(one -> one.pool.equals(mark) && one.level && !one.hurt)
+                heard.entrySet().stream()
+                        .filter(one -> pool.goal().nodes().contains(one.getKey()))
+                        .filter(one -> !one.getValue().hurt || mayPutOff(pool, one.getKey()))
+                        .map(Map.Entry::getValue)
+                        .filter(one -> one.pool.equals(mark) && one.level)
                         .toList();
         if (level.size() < pool.goal().members().size()) {
             return pool;
@@ -45,6 +46,14 @@ public record PoolStanding(String pool, boolean level, boolean drained, boolean 
             return pool.switched();
         }
         return level.stream().allMatch(PoolStanding::drained) ? pool.drained() : pool;
+    }
+
+    /**
+     * Whether a change may end though a member has no room for some pieces. Those who have their chunks keep them, so nobody may
+     * leave. One who joins without room is too small.
+     */
+    private static boolean mayPutOff(PoolResource pool, String node) {
+        return pool.goal().members().containsAll(pool.members()) && !pool.isJoining(node);
     }
 
     /** Whether no member that leaves can take part in a commit any more, as far as it answers. */
