@@ -204,6 +204,7 @@ public final class Shipping implements AutoCloseable {
                         folder,
                         options,
                         clock);
+        made.peerIsAt(site.peer());
         made.expect(() -> unprotected(log.state(), to.storage(), site.peer()));
         made.skip(this::hasExpiredThere);
         return made;

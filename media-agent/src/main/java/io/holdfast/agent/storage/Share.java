@@ -71,6 +71,24 @@ public final class Share {
                 && usage.freeFrames() > leavesFrames(usage, 1);
     }
 
+    /** Free bytes beyond those that a client must leave who has sent very much. */
+    static long spareBytes(ChunkStore.Usage usage) {
+        return Math.max(0, usage.freeBytes() - heaviest().leavesBytes(usage, 1));
+    }
+
+    /** The same of the index. */
+    static long spareFrames(ChunkStore.Usage usage) {
+        return Math.max(0, usage.freeFrames() - heaviest().leavesFrames(usage, 1));
+    }
+
+    private static Share heaviest() {
+        Share share = new Share(0);
+        share.frames = Long.MAX_VALUE;
+        share.dayFrames = Long.MAX_VALUE;
+        share.dayBytes = Long.MAX_VALUE;
+        return share;
+    }
+
     /** As many as it has sent at all, but no more than a quarter; few are welcome every day. */
     synchronized long leavesFrames(long all) {
         return dayFrames <= FEW_FRAMES ? 0 : Math.min(frames, all / 4);

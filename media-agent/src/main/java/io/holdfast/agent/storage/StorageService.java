@@ -449,8 +449,12 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         PeerIdentity.currentIn(LISTERS, "the state of a store");
                         ChunkStore.Usage usage = store.usage();
                         LogPosition end = store.durableEnd();
-                        return StoreStatusReply.newBuilder()
-                                .setStoreIncarnation(Wire.bytes(store.incarnation()))
+                        StoreStatusReply.Builder reply = StoreStatusReply.newBuilder();
+                        if (store.pooling().isPooled()) {
+                            reply.setSpareBytes(Share.spareBytes(usage))
+                                    .setSpareFrames(Share.spareFrames(usage));
+                        }
+                        return reply.setStoreIncarnation(Wire.bytes(store.incarnation()))
                                 .setFrames(usage.frames())
                                 .setFrameBytes(usage.frameBytes())
                                 .setPacks(usage.packs())

@@ -13,6 +13,8 @@ import java.util.UUID;
  * @param freeBytes of the file system below
  * @param diskBytes all of that file system; 0 where an older program does not tell
  * @param roomBytes of the free bytes, those that the other site's storage may fill
+ * @param spareBytes what each member of a pool has beyond the room that any client must leave; no bound where there is no pool
+ * @param spareFrames the same of its index
  * @param end of the durable log
  */
 public record StoreStatus(
@@ -23,4 +25,6 @@ public record StoreStatus(
         long freeBytes,
         long diskBytes,
         long roomBytes,
+        long spareBytes,
+        long spareFrames,
         LogPosition end) {}

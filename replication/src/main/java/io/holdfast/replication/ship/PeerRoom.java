@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -13,9 +14,12 @@ import java.util.function.LongSupplier;
  * client could fill it long before its own storage refuses it. The log's order knows no clients, so it has one {@link Share}, and
  * stops early. In the rest, complete backups go on ({@link Overtaker}), each client with a share of its own.
  *
+ * <p>A pool at the active site gets only what its fullest member can spare. A client there may send one member's chunks to
+ * another; they come here, and would go back to their owner at nobody's cost, into the room that is kept for the other clients.
+ *
  * <p>No agent is refused for the peer's sake: it would learn what others store, and could have them refused.
  *
- * <p>Only the shipper's thread comes here, but for {@link #complaint}.
+ * <p>Only the shipper's thread comes here, but for {@link #complaint} and {@link #sparesWhile}.
  */
 final class PeerRoom {
     /** Stands for the log's order, where a client is asked for. */
@@ -30,13 +34,21 @@ final class PeerRoom {
     /** As the peer has told it, less what was sent since. */
     private long roomBytes;
 
+    private long spareBytes;
+    private long spareFrames;
     private long diskBytes;
     private volatile boolean logWaits;
+    private volatile BooleanSupplier isPeerActive = () -> false;
 
     /** @param fresh how long it counts what the peer has told */
     PeerRoom(Duration fresh, LongSupplier nanos) {
         this.freshNanos = fresh.toNanos();
         this.nanos = nanos;
+    }
+
+    /** Says when the peer's site takes backups. */
+    void sparesWhile(BooleanSupplier peerIsActive) {
+        isPeerActive = peerIsActive;
     }
 
     /** Whether the peer must be asked before {@link #take}. */
@@ -49,6 +61,8 @@ final class PeerRoom {
         heard = true;
         heardAt = nanos.getAsLong();
         roomBytes = peer.roomBytes();
+        spareBytes = peer.spareBytes();
+        spareFrames = peer.spareFrames();
         diskBytes = peer.diskBytes();
     }
 
@@ -59,9 +73,12 @@ final class PeerRoom {
         share.at(now);
         // An older program does not tell its disk.
         boolean fits = diskBytes == 0 || roomBytes - bytes >= share.leavesBytes(diskBytes);
+        fits &= spareBytes >= bytes && spareFrames > 0 || !isPeerActive.getAsBoolean();
         if (fits) {
             share.sent(1, bytes);
             roomBytes -= bytes;
+            spareBytes -= bytes;
+            spareFrames--;
         }
         if (sender.equals(LOG)) {
             logWaits = !fits;
@@ -76,6 +93,9 @@ final class PeerRoom {
 
     /** Why the log's order waits, for people; empty while it does not. */
     String complaint() {
+        if (logWaits && isPeerActive.getAsBoolean()) {
+            return "No space left at the active site but what is kept for its clients. Make room there";
+        }
         return logWaits
                 ? "No space left on the other storage's disk but for complete backups of clients that have sent little. Make room there"
                 : "";

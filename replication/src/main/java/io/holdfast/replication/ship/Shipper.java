@@ -16,6 +16,7 @@ import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -322,6 +323,11 @@ public final class Shipper implements AutoCloseable {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** Says where the peer stands: while that site is the active one, a pool there keeps its last room for its clients. */
+    public void peerIsAt(Site site) {
+        room.sparesWhile(() -> epoch.get().site() == site);
     }
 
     /** Waits a moment, and says no, when shipping is paused or this site's epoch is stale. */

@@ -7,10 +7,16 @@ import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.gc.GcEffect;
+import io.holdfast.chunk.memory.MemoryChunkStore;
+import io.holdfast.replication.ship.ShipOptions;
+import io.holdfast.replication.ship.Shipper;
 import io.holdfast.replication.ship.TestFrames;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.PoolMap;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.LongStream;
@@ -18,6 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A pool of a and b. A thief leaves out b, whose disk is small, and lets it fetch. */
@@ -32,7 +39,7 @@ class PoolRoomTest {
 
     @BeforeEach
     void start() throws IOException {
-        pool = new TestPool(folder, "a", "b");
+        pool = new TestPool(folder, "a", "b", "c");
         pool.wish("a", "b");
         pool.settle();
         b = pool.at("b");
@@ -92,6 +99,80 @@ class PoolRoomTest {
         pool.wish("b");
         pool.settle();
         assertThat(pool.record.state()).isEqualTo("moving");
+    }
+
+    @Test
+    void aMemberJoinsWhileAPieceIsPutOff() throws IOException {
+        b.diskBytes = DISK / 4;
+        ChunkId thiefs = withoutB(flood);
+        pool.wish("a", "b", "c");
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("steady");
+        assertThat(b.store.holds(thiefs)).isFalse();
+
+        pool.collect();
+        assertThat(pool.at("c").collect()).isInstanceOf(GcEffect.Fossilise.class);
+        pool.restores(flood);
+
+        b.diskBytes = 10 * DISK;
+        pool.settle();
+        assertThat(pool.holds(flood)).isTrue();
+    }
+
+    @Test
+    void nobodyJoinsWithoutRoom() throws IOException {
+        b.diskBytes = 0;
+        pool.backUp(flood);
+        pool.at("c").diskBytes = DISK / 10;
+        pool.wish("a", "b", "c");
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("moving");
+    }
+
+    /** The other site has chunks that b owns, and ships until it has to wait or b has all. */
+    private void shipToPoolAt(Site site) throws Exception {
+        List<byte[]> chunks = flood.chunks().subList(0, 92);
+        MemoryChunkStore far = new MemoryChunkStore(UUID.randomUUID());
+        UUID session = UUID.randomUUID();
+        for (byte[] chunk : chunks) {
+            far.append(session, chunk, 0, chunk.length);
+        }
+        far.sync();
+        try (Shipper shipper =
+                new Shipper(
+                        far,
+                        "pool",
+                        pool.client(PeerIdentity.STORAGE, "d1", pool.record.map()),
+                        () -> TestPool.ONE,
+                        Files.createDirectories(folder.resolve("cursor")),
+                        ShipOptions.DEFAULT,
+                        InstantSource.system())) {
+            shipper.peerIsAt(site);
+            shipper.start();
+            while (!shipper.status().lastError().contains("No space left")
+                    && !b.store.holds(Frame.id(chunks.getLast()))) {
+                Thread.sleep(20);
+            }
+            shipper.pause();
+            while (b.service.openSessions() > 0) { // until all that was sent is there
+                Thread.sleep(20);
+            }
+        }
+    }
+
+    @Test
+    @Timeout(60)
+    void whatComesBackFromTheOtherSiteLeavesRoomForClients() throws Exception {
+        shipToPoolAt(TestPool.ONE.site());
+        assertThat(DISK - b.store.usage().frameBytes()).isBetween(DISK / 10, DISK / 5);
+        pool.backUp(TestFrames.piece(3, ownedByB(3_000, 2, 10_000)));
+    }
+
+    @Test
+    @Timeout(60)
+    void aPassivePoolIsFilledFurther() throws Exception {
+        shipToPoolAt(Site.DR);
+        assertThat(DISK - b.store.usage().frameBytes()).isLessThan(DISK / 10);
     }
 
     /** It has neither the piece nor its node, and is the only one that has the chunk. */
