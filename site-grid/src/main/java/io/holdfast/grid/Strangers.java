@@ -4,8 +4,12 @@ import java.io.IOException;
 import java.lang.reflect.Field;
 import java.net.Socket;
 import java.security.SecureRandom;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -28,6 +32,13 @@ import org.slf4j.LoggerFactory;
  */
 final class Strangers {
     static final int MOST = 32;
+
+    /** Closing takes a while. With so many at it, new ones are not let in at all. */
+    private static final int MOST_CLOSING = 3 * MOST;
+
+    /** Each is closed once: every call would queue another message. */
+    private final Set<GridNioSession> closing =
+            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
     private final Deque<Socket> unknown = new ConcurrentLinkedDeque<>();
     private final TcpCommunicationSpi communication;
@@ -72,12 +83,21 @@ final class Strangers {
         try {
             if (server.get(communication) instanceof GridNioServerWrapper wrapper
                     && wrapper.nio() instanceof GridNioServer<?> nio) {
-                nio.sessions().stream()
-                        .filter(s ->
-                                s.accepted() && s.meta(TcpCommunicationSpi.CONN_IDX_META) == null)
-                        .sorted(Comparator.comparingLong(GridNioSession::createTime).reversed())
-                        .skip(MOST)
-                        .forEach(GridNioSession::close);
+                List<? extends GridNioSession> open =
+                        nio.sessions().stream()
+                                .filter(s ->
+                                        s.accepted()
+                                                && s.meta(TcpCommunicationSpi.CONN_IDX_META)
+                                                        == null)
+                                .sorted(
+                                        Comparator.comparingLong(GridNioSession::createTime)
+                                                .reversed())
+                                .toList();
+                open.stream().skip(MOST).filter(closing::add).forEach(GridNioSession::close);
+                if (open.size() > MOST + MOST_CLOSING) {
+                    // Ignite ends a connection at once for which it gets no engine.
+                    throw new IllegalArgumentException("Too many strangers are being closed");
+                }
             }
         } catch (IllegalAccessException e) {
             throw new IllegalStateException(e);

@@ -18,7 +18,9 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -254,5 +256,36 @@ class IgniteGridTest {
             }
         }
         return ports;
+    }
+
+    @Test
+    void aFloodOfPlainConnectionsFillsNoHeap() throws Exception {
+        start("a", Map.of("a", A));
+        await(() -> {
+            try (Socket socket = new Socket(A, Grid.PORT + 1)) {
+                return socket.isConnected();
+            } catch (IOException notYet) {
+                return false;
+            }
+        });
+        long before = liveBytes();
+        Deque<Socket> open = new ArrayDeque<>();
+        for (int i = 0; i < 8_000; i++) {
+            Socket socket = new Socket(A, Grid.PORT + 1);
+            socket.setSoLinger(true, 0);
+            open.add(socket);
+            if (open.size() > 200) {
+                open.remove().close();
+            }
+        }
+        assertThat(liveBytes() - before).isLessThan(40L << 20);
+        for (Socket socket : open) {
+            socket.close();
+        }
+    }
+
+    private static long liveBytes() {
+        System.gc();
+        return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
     }
 }
