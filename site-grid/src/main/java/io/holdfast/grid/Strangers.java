@@ -57,7 +57,8 @@ final class Strangers {
     /** At the port where members find each other, on the connection's own thread. Who is no member is closed afterwards. */
     void greet(Socket socket) {
         unknown.add(socket);
-        if (unknown.size() > MOST && unknown.poll() instanceof Socket oldest) {
+        Socket oldest = unknown.size() > MOST ? unknown.poll() : null;
+        if (oldest != null) {
             close(oldest);
         }
         try {
@@ -81,8 +82,11 @@ final class Strangers {
     @SuppressWarnings("deprecation") // there is no other way to its connections
     private void makeWay() {
         try {
-            if (server.get(communication) instanceof GridNioServerWrapper wrapper
-                    && wrapper.nio() instanceof GridNioServer<?> nio) {
+            GridNioServer<?> nio =
+                    server.get(communication) instanceof GridNioServerWrapper wrapper
+                            ? wrapper.nio()
+                            : null;
+            if (nio != null) {
                 List<? extends GridNioSession> open =
                         nio.sessions().stream()
                                 .filter(s ->
