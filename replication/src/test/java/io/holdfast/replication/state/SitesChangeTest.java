@@ -22,7 +22,9 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class SitesChangeTest {
     private static final List<NodeAddress> DR =
-            List.of(new NodeAddress("d1", "dr.example", 1, 2, 3, Set.of("storage")));
+            List.of(
+                    new NodeAddress(
+                            "d1", "dr.example", 1, 2, 3, Set.of("backup-server", "storage")));
     private static final List<NodeAddress> WITNESS =
             List.of(new NodeAddress("w1", "w.example", 1, 2, 3, Set.of("witness")));
     private static final Command SYNC =
