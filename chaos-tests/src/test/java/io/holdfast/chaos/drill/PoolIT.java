@@ -150,6 +150,7 @@ class PoolIT {
             c.await(
                     () -> c.holdfast.say("switchover", "--to", "local", "--yes"),
                     said -> said.exit() == 0);
+            c.awaitStatus(s -> s.role().equals("ACTIVE") && s.activeSite().equals("local"));
 
             // The storage that gave the pool its address leaves it.
             members(c, "l4");
