@@ -1,8 +1,5 @@
 package io.holdfast.chunk;
 
-import java.util.Optional;
-import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 import io.holdfast.chunk.gc.FrameSet;
 import io.holdfast.chunk.gc.Reach;
 import io.holdfast.chunk.gc.Waiting;
@@ -13,8 +10,11 @@ import java.util.BitSet;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * All that one session of a client may learn of a store: the frames that it sent, and what some pieces

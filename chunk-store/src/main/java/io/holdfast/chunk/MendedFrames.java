@@ -1,7 +1,7 @@
 package io.holdfast.chunk;
 
-import java.util.List;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 
 /**

@@ -1,11 +1,11 @@
 package io.holdfast.chunk;
 
-import io.holdfast.chunk.gc.FrameSet;
-import java.time.Instant;
-import java.util.Optional;
 import io.holdfast.chunk.gc.EndedJobs;
+import io.holdfast.chunk.gc.FrameSet;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 

@@ -1,8 +1,5 @@
 package io.holdfast.agent;
 
-import io.holdfast.agent.storage.PoolClient;
-import io.holdfast.agent.storage.Storage;
-import io.holdfast.standard.PoolMap;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.Methods;
 import io.holdfast.agent.piece.JobStorage;
@@ -18,6 +15,8 @@ import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.agent.storage.PoolClient;
+import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.stream.StreamBackup;
 import io.holdfast.agent.wire.Errors;
@@ -29,6 +28,7 @@ import io.holdfast.standard.Chunking;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.util.UUID;

@@ -1,7 +1,7 @@
 package io.holdfast.portal;
 
-import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;

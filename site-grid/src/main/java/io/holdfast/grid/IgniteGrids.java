@@ -1,12 +1,12 @@
 package io.holdfast.grid;
 
-import java.util.ArrayList;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.grid.Grid;
 import io.holdfast.agent.grid.Grids;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.standard.PoolMap;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;

@@ -1,6 +1,5 @@
 package io.holdfast.grid;
 
-import org.apache.ignite.spi.metric.noop.NoopMetricExporterSpi;
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.grid.Grid;
 import java.net.InetSocketAddress;
@@ -20,6 +19,7 @@ import org.apache.ignite.plugin.segmentation.SegmentationPolicy;
 import org.apache.ignite.spi.communication.tcp.TcpCommunicationSpi;
 import org.apache.ignite.spi.discovery.tcp.TcpDiscoverySpi;
 import org.apache.ignite.spi.discovery.tcp.ipfinder.vm.TcpDiscoveryVmIpFinder;
+import org.apache.ignite.spi.metric.noop.NoopMetricExporterSpi;
 
 /** An Ignite node with two ports, no cache, nothing on disk that counts, and no say over its process. */
 final class Settings {

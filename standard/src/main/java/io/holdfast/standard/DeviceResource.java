@@ -1,10 +1,10 @@
 package io.holdfast.standard;
 
 import java.util.List;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /**

@@ -1,7 +1,7 @@
 package io.holdfast.standard;
 
-import java.util.Optional;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 
 /**

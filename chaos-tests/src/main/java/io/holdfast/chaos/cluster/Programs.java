@@ -1,12 +1,12 @@
 package io.holdfast.chaos.cluster;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The command lines of a cluster's programs, and where they keep what. From the jars of the build where

@@ -1,11 +1,11 @@
 package io.holdfast.chaos.drill;
 
-import java.util.ArrayList;
 import io.holdfast.chunk.ChunkStore.Tailed;
 import io.holdfast.chunk.DeltaPlan;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
 /**

@@ -1,10 +1,8 @@
 package io.holdfast.chunk.folder;
 
+import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore.Tailed;
 import io.holdfast.chunk.ChunkStore.Usage;
-import io.holdfast.chunk.Pooling;
-import io.holdfast.chunk.folder.PackHome.Stretch;
-import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.ClosureProof;
 import io.holdfast.chunk.CollectedStore;
@@ -14,8 +12,10 @@ import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.MendedFrames;
 import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.Pooling;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.bucket.Bucket;
+import io.holdfast.chunk.folder.PackHome.Stretch;
 import io.holdfast.chunk.gc.EndedJobs;
 import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.gc.GcEvent;

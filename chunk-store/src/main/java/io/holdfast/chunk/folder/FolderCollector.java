@@ -1,13 +1,12 @@
 package io.holdfast.chunk.folder;
 
-import io.holdfast.chunk.Pooling;
-import java.util.Arrays;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClosureProof;
 import io.holdfast.chunk.CollectedStore;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.Pooling;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.gc.EndedJobs;
 import io.holdfast.chunk.gc.Fossils;
@@ -27,6 +26,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;

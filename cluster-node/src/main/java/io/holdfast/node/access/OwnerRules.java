@@ -1,9 +1,9 @@
 package io.holdfast.node.access;
 
-import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;

@@ -1,7 +1,5 @@
 package io.holdfast.node.cli;
 
-import org.jspecify.annotations.Nullable;
-import java.util.function.Supplier;
 import com.google.common.base.Suppliers;
 import io.holdfast.agent.FileAccess;
 import io.holdfast.agent.join.Token;
@@ -43,6 +41,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** What the commands for users and tokens have in common. Keys are made and sealed here; a node gets nothing that it could open. */
 final class Accounts {

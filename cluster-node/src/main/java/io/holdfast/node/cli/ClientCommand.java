@@ -1,6 +1,5 @@
 package io.holdfast.node.cli;
 
-import java.util.Objects;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.chunk.ClientKeys;
@@ -28,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.Stack;

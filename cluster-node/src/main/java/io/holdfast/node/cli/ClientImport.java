@@ -1,6 +1,5 @@
 package io.holdfast.node.cli;
 
-import java.util.UUID;
 import io.holdfast.agent.pki.Pem;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.node.api.ApiException;
@@ -36,6 +35,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;

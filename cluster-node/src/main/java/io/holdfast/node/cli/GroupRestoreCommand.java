@@ -1,6 +1,5 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.wire.GroupOrders;
 import io.holdfast.agent.wire.Wire;
@@ -10,6 +9,7 @@ import io.holdfast.node.api.GroupRestoreApi.GroupPlan;
 import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
 import io.holdfast.node.api.GroupRestoreApi.GroupRule;
 import io.holdfast.node.api.GroupRestoreApi.GroupStart;
+import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.ResourceView;

@@ -1,6 +1,5 @@
 package io.holdfast.node.cli;
 
-import java.util.Comparator;
 import io.holdfast.agent.join.AgentJoin;
 import io.holdfast.agent.join.Token;
 import io.holdfast.agent.pki.CertificateAuthority;
@@ -34,6 +33,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;

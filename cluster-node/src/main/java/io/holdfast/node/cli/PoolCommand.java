@@ -1,7 +1,6 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.node.api.StatusView;
-import picocli.CommandLine.Command;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.PoolMap;
@@ -15,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Shows the pools. */

@@ -1,7 +1,5 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.node.api.StatusView;
-import java.util.stream.Stream;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.holdfast.agent.join.Newcomer;
 import io.holdfast.agent.join.Token;
@@ -11,6 +9,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.api.SitesView;
+import io.holdfast.node.api.StatusView;
 import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.init.ClusterFiles;
 import io.holdfast.node.init.ClusterPlan;
@@ -32,6 +31,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;

@@ -1,7 +1,5 @@
 package io.holdfast.node.cli;
 
-import java.util.stream.Collectors;
-import java.util.TreeMap;
 import io.holdfast.node.api.StatusView;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -9,6 +7,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 
 /** Shows the cluster. */

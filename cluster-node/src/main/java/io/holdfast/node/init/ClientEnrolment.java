@@ -1,12 +1,12 @@
 package io.holdfast.node.init;
 
-import io.holdfast.node.api.CertificateApi;
 import io.holdfast.agent.AgentConfig;
 import io.holdfast.agent.AgentKeys;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.pki.Credentials;
 import io.holdfast.agent.pki.Pem;
 import io.holdfast.chunk.ClientKeys;
+import io.holdfast.node.api.CertificateApi;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;

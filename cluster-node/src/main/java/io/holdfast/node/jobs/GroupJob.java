@@ -1,6 +1,5 @@
 package io.holdfast.node.jobs;
 
-import io.holdfast.standard.RevocationResource;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -17,6 +16,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.RevocationResource;
 import io.holdfast.standard.TagRule;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

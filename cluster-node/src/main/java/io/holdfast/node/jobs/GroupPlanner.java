@@ -1,10 +1,9 @@
 package io.holdfast.node.jobs;
 
-import io.holdfast.agent.tls.PeerIdentity;
-import io.holdfast.node.jobs.GroupJob.Vouching;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.agent.proto.v1.GroupOrder;
+import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.GroupOrders;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.node.api.ApiException;
@@ -15,6 +14,7 @@ import io.holdfast.node.api.GroupRestoreApi.GroupState;
 import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.jobs.GroupJob.Device;
+import io.holdfast.node.jobs.GroupJob.Vouching;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
 import io.holdfast.replication.state.ClusterState;

@@ -1,7 +1,5 @@
 package io.holdfast.node.jobs;
 
-import java.util.Optional;
-import io.holdfast.standard.Resource;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.OneLine;
 import io.holdfast.agent.proto.v1.SettingsPiece;
@@ -19,6 +17,7 @@ import io.holdfast.node.record.RecordView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.standard.Deed;
+import io.holdfast.standard.Resource;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -32,6 +31,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionService;
 import java.util.concurrent.ExecutionException;

@@ -1,13 +1,12 @@
 package io.holdfast.node.jobs;
 
-import io.holdfast.agent.storage.Answers;
-import io.holdfast.node.record.Pools;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.proto.v1.AcknowledgeRequest;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
+import io.holdfast.agent.storage.Answers;
 import io.holdfast.agent.storage.StoredPiece;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Wire;
@@ -16,6 +15,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
+import io.holdfast.node.record.Pools;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;

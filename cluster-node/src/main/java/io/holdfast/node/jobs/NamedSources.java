@@ -1,7 +1,5 @@
 package io.holdfast.node.jobs;
 
-import java.util.function.BiPredicate;
-import java.util.UUID;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.proto.v1.NamedSource;
 import io.holdfast.agent.wire.Wire;
@@ -18,6 +16,8 @@ import io.holdfast.standard.Source;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
+import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 

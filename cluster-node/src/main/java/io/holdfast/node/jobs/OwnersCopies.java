@@ -1,7 +1,7 @@
 package io.holdfast.node.jobs;
 
-import io.holdfast.agent.Memo;
 import com.google.protobuf.ByteString;
+import io.holdfast.agent.Memo;
 import io.holdfast.agent.wire.Permits;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.init.RecordedKey;

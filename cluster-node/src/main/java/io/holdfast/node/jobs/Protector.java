@@ -1,10 +1,5 @@
 package io.holdfast.node.jobs;
 
-import java.util.stream.IntStream;
-import java.util.stream.Gatherers;
-import java.util.Set;
-import java.util.BitSet;
-import java.util.ArrayList;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.record.ClusterLog;
@@ -20,13 +15,18 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Site;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

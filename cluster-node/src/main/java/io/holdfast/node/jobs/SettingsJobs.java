@@ -1,11 +1,8 @@
 package io.holdfast.node.jobs;
 
-import java.util.stream.Stream;
-import io.holdfast.standard.Site;
-import io.holdfast.agent.proto.v1.ErrorDetail;
-import io.holdfast.agent.storage.Storage;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.Alarms;
+import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
@@ -17,6 +14,7 @@ import io.holdfast.agent.proto.v1.WriteSettingsReply;
 import io.holdfast.agent.proto.v1.WriteSettingsRequest;
 import io.holdfast.agent.settings.SettingsDevice;
 import io.holdfast.agent.settings.SettingsPieces;
+import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.agent.wire.RemoteException;
@@ -37,10 +35,12 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.TagRule;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -1,6 +1,5 @@
 package io.holdfast.node.methods;
 
-import java.util.function.BooleanSupplier;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
@@ -27,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**

@@ -1,8 +1,5 @@
 package io.holdfast.node.record;
 
-import org.jspecify.annotations.Nullable;
-import java.util.function.Function;
-import java.util.Iterator;
 import com.google.common.collect.AbstractIterator;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.catalog.CatalogFilter;
@@ -10,11 +7,14 @@ import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.standard.Endpoint;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the catalog servers of a site have answered to one question, and which of them were silent. Whoever asks decides

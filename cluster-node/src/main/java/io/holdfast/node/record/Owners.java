@@ -1,7 +1,7 @@
 package io.holdfast.node.record;
 
-import io.holdfast.agent.Memo;
 import com.google.common.hash.Hashing;
+import io.holdfast.agent.Memo;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.init.Account;
 import io.holdfast.replication.state.ClusterState;

@@ -1,8 +1,5 @@
 package io.holdfast.node.recovery;
 
-import io.holdfast.node.record.Pools;
-import io.holdfast.standard.PoolMap;
-import io.holdfast.standard.PoolResource;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogException;
 import io.holdfast.catalog.CatalogRow;
@@ -12,12 +9,15 @@ import io.holdfast.chunk.folder.StoreReader;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.cli.Findings;
 import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.record.Pools;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.stores.PieceRows;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Expiry;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolResource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.holdfast.node.rehearsal;
 
-import io.holdfast.node.record.Pools;
 import io.holdfast.agent.DurableFile;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.tls.PeerIdentity;
@@ -19,6 +18,7 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.record.ClusterLog;
+import io.holdfast.node.record.Pools;
 import io.holdfast.node.site.SiteController;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;

@@ -1,7 +1,5 @@
 package io.holdfast.node.rest;
 
-import org.jspecify.annotations.Nullable;
-import io.micronaut.http.annotation.QueryValue;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PeopleApi;
@@ -12,9 +10,11 @@ import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Delete;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
+import io.micronaut.http.annotation.QueryValue;
 import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** Users and API tokens. */
 @Controller("/api/v1")

@@ -1,6 +1,5 @@
 package io.holdfast.node.server;
 
-import io.holdfast.standard.FormatException;
 import io.holdfast.agent.FileAccess;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.epoch.UnadmittedException;
@@ -15,6 +14,7 @@ import io.holdfast.node.init.AgentIssuer;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.service.Certificates;
 import io.holdfast.replication.raft.RaftSettings;
+import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Mbr;

@@ -1,6 +1,5 @@
 package io.holdfast.node.server;
 
-import io.holdfast.node.stores.PoolKeeper;
 import io.holdfast.agent.AlarmKeeper;
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.epoch.EpochGuard;
@@ -80,6 +79,7 @@ import io.holdfast.node.site.SiteRoster;
 import io.holdfast.node.site.StateFollower;
 import io.holdfast.node.stores.CatalogPump;
 import io.holdfast.node.stores.DiskWatch;
+import io.holdfast.node.stores.PoolKeeper;
 import io.holdfast.node.stores.Shipping;
 import io.holdfast.node.view.MethodNeeds;
 import io.holdfast.node.view.Needs.Fact;

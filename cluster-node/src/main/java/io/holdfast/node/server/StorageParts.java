@@ -1,6 +1,5 @@
 package io.holdfast.node.server;
 
-import io.holdfast.node.stores.PoolMember;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.storage.CollectorService;
@@ -12,6 +11,7 @@ import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.OwnStore;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Tempo;
+import io.holdfast.node.stores.PoolMember;
 import io.holdfast.node.stores.Shipping;
 import io.holdfast.node.stores.StoreCare;
 import io.holdfast.node.view.Needs.Fact;

@@ -1,12 +1,12 @@
 package io.holdfast.node.service;
 
-import io.holdfast.node.jobs.Quota;
 import io.holdfast.agent.push.Attested;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.ClientSecrets;
+import io.holdfast.node.jobs.Quota;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
 import io.holdfast.replication.state.ClusterState;

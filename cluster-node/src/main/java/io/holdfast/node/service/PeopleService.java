@@ -1,6 +1,5 @@
 package io.holdfast.node.service;
 
-import org.jspecify.annotations.Nullable;
 import io.holdfast.agent.join.Token;
 import io.holdfast.agent.pki.Keys;
 import io.holdfast.agent.tls.PeerIdentity;
@@ -34,6 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the accounts in the record. It can open none. No ack policy stands in its way: people are let in and shut out

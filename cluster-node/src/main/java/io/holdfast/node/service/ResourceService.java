@@ -1,7 +1,5 @@
 package io.holdfast.node.service;
 
-import io.holdfast.node.record.Pools;
-import io.holdfast.standard.DeviceResource;
 import io.holdfast.agent.Memo;
 import io.holdfast.agent.files.FileScanner;
 import io.holdfast.agent.push.Attested;
@@ -14,6 +12,7 @@ import io.holdfast.node.init.Invitation;
 import io.holdfast.node.init.SignOn;
 import io.holdfast.node.lifetime.Garbage;
 import io.holdfast.node.record.ClusterLog;
+import io.holdfast.node.record.Pools;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.view.ScheduledBackups;
 import io.holdfast.replication.state.ClusterState;
@@ -22,6 +21,7 @@ import io.holdfast.replication.state.Reply;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
@@ -35,8 +35,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Stream;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The resource DB, as the leader writes it. Nothing unreadable is ever stored. Thread-safe. */

@@ -1,6 +1,5 @@
 package io.holdfast.node.service;
 
-import io.holdfast.node.record.Pools;
 import io.holdfast.agent.AlarmKeeper;
 import io.holdfast.agent.storage.StoreStatus;
 import io.holdfast.agent.wire.RemoteException;
@@ -17,6 +16,7 @@ import io.holdfast.node.jobs.Protector;
 import io.holdfast.node.record.Acknowledgements;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
+import io.holdfast.node.record.Pools;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.site.PeerWatch;
 import io.holdfast.node.site.SiteController;

@@ -1,7 +1,7 @@
 package io.holdfast.node.service;
 
-import io.holdfast.agent.Memo;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import io.holdfast.agent.Memo;
 import io.holdfast.agent.pki.Credentials;
 import io.holdfast.agent.pki.Pem;
 import io.holdfast.agent.tls.CertifiedRights;

@@ -1,6 +1,5 @@
 package io.holdfast.node.site;
 
-import java.util.function.Predicate;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.modeswitch.Layout;
 import io.holdfast.node.record.ClusterLog;
@@ -17,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,7 +1,5 @@
 package io.holdfast.node.site;
 
-import java.util.stream.IntStream;
-import java.util.ArrayList;
 import io.holdfast.modeswitch.SiteChanges;
 import io.holdfast.modeswitch.SiteState;
 import io.holdfast.node.api.ApiException;
@@ -20,6 +18,7 @@ import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +28,7 @@ import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -1,6 +1,5 @@
 package io.holdfast.node.stores;
 
-import java.io.UncheckedIOException;
 import io.holdfast.agent.grid.Grids;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.record.ClusterLog;
@@ -17,6 +16,7 @@ import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import io.holdfast.standard.Resource;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,15 +1,15 @@
 package io.holdfast.node.stores;
 
 import com.google.common.collect.Sets;
-import io.holdfast.node.record.Pools;
-import io.holdfast.replication.pool.Leveller;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.Verifier;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
+import io.holdfast.node.record.Pools;
 import io.holdfast.node.record.RecordView;
+import io.holdfast.replication.pool.Leveller;
 import io.holdfast.replication.ship.Scrub;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Expiry;

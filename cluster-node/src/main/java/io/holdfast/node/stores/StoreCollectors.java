@@ -1,6 +1,5 @@
 package io.holdfast.node.stores;
 
-import io.holdfast.node.record.Pools;
 import io.holdfast.agent.proto.v1.CollectorStatusReply;
 import io.holdfast.agent.proto.v1.GcOrder;
 import io.holdfast.agent.proto.v1.GcStanding;
@@ -13,6 +12,7 @@ import io.holdfast.chunk.gc.EndedJobs;
 import io.holdfast.node.jobs.AgentWords;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
+import io.holdfast.node.record.Pools;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;

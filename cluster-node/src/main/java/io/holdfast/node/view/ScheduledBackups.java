@@ -1,11 +1,11 @@
 package io.holdfast.node.view;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.jobs.Quota;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.Quota;
 import io.holdfast.node.jobs.RecoveryPoint;
 import io.holdfast.node.jobs.RecoveryTime;
 import io.holdfast.node.jobs.Scheduler;

@@ -3,11 +3,11 @@ package io.holdfast.node.access;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.node.api.CatalogApi;
 import io.holdfast.agent.proto.v1.Permit;
 import io.holdfast.agent.wire.Permits;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.ErrorView;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.HistoryApi;

@@ -1,6 +1,5 @@
 package io.holdfast.node.fuzz;
 
-import io.holdfast.standard.PoolMap;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -78,6 +77,7 @@ import io.holdfast.standard.Json;
 import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.NotedDeed;
 import io.holdfast.standard.OwnerResource;
+import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFormat;

@@ -1,6 +1,5 @@
 package io.holdfast.node.jobs;
 
-import io.holdfast.standard.RevocationResource;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.pki.Keys;
@@ -38,6 +37,7 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.GroupResource;
+import io.holdfast.standard.RevocationResource;
 import io.holdfast.standard.TagRule;
 import io.holdfast.standard.Uuid7;
 import java.io.IOException;

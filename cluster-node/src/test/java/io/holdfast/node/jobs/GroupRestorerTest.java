@@ -15,13 +15,13 @@ import static io.holdfast.node.jobs.Estate.SOUTH;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
 import io.holdfast.agent.proto.v1.SettingsPiece;
 import io.holdfast.node.api.GroupRestoreApi.GroupDevice;
 import io.holdfast.node.api.GroupRestoreApi.GroupPlan;
 import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
 import io.holdfast.node.api.GroupRestoreApi.GroupRule;
 import io.holdfast.node.api.GroupRestoreApi.GroupState;
+import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.jobs.Estate.House;

@@ -1,27 +1,27 @@
 package io.holdfast.node.jobs;
 
-import java.time.InstantSource;
-import java.time.Instant;
-import io.holdfast.standard.RevocationResource;
-import io.holdfast.agent.tls.Revocation;
-import io.holdfast.node.rest.TestPki;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.proto.v1.BackupOrder;
+import io.holdfast.agent.tls.Revocation;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.TestCluster;
+import io.holdfast.node.rest.TestPki;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RevocationResource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;

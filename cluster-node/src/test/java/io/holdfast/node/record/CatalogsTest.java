@@ -3,13 +3,13 @@ package io.holdfast.node.record;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.stream.Stream;
-import java.util.UUID;
-import java.util.ArrayList;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.standard.Endpoint;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class CatalogsTest {

@@ -1,12 +1,12 @@
 package io.holdfast.agent.files;
 
-import io.holdfast.standard.ClientResource;
-import io.holdfast.standard.Source;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.PathText;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.holdfast.agent.piece;
 
-import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.Ticket;
 import io.holdfast.agent.storage.FrameSink;
+import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.agent.wire.RemoteException;

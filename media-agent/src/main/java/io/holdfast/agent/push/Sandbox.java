@@ -2,7 +2,6 @@ package io.holdfast.agent.push;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.Objects;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import java.io.File;
@@ -11,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * What one run of a package's program may do. {@link #wrap} gives the command that runs it so; {@link Confine} has the

@@ -1,11 +1,8 @@
 package io.holdfast.agent.storage;
 
-import io.grpc.Status;
-import io.grpc.Context;
-import io.holdfast.chunk.Pooling;
-import java.util.HashMap;
-import java.util.function.Supplier;
 import com.google.protobuf.ByteString;
+import io.grpc.Context;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.proto.v1.CommitPieceReply;
@@ -24,12 +21,14 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.Pooling;
 import io.holdfast.chunk.ShareProof;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.PoolMap;
 import java.io.IOException;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,6 +38,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** How a storage takes a piece: alone, or with the other members of its pool ({@link PoolCommit}). Thread-safe. */
 final class Commits {

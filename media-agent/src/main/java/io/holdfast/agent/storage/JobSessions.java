@@ -1,7 +1,7 @@
 package io.holdfast.agent.storage;
 
-import java.util.List;
 import java.util.Collection;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 

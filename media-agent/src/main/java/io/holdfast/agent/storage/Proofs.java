@@ -1,8 +1,5 @@
 package io.holdfast.agent.storage;
 
-import java.util.Map;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.chunk.ChunkId;
@@ -10,7 +7,10 @@ import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

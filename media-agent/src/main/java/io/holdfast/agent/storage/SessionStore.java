@@ -1,18 +1,18 @@
 package io.holdfast.agent.storage;
 
-import java.util.function.Predicate;
-import java.util.stream.IntStream;
-import java.util.Optional;
-import io.holdfast.chunk.FrameKind;
-import io.holdfast.chunk.ShareProof;
-import java.util.Collection;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientView;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.ShareProof;
 import java.io.IOException;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /** A storage's store as one session may use it. Thread-safe. */
 interface SessionStore {

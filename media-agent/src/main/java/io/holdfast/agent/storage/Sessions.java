@@ -1,6 +1,5 @@
 package io.holdfast.agent.storage;
 
-import java.util.function.Predicate;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.ErrorDetail;
@@ -25,6 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 

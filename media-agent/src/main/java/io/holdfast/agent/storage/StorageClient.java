@@ -1,9 +1,6 @@
 package io.holdfast.agent.storage;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.holdfast.agent.proto.v1.ProveShareReply;
-import io.holdfast.agent.proto.v1.ProveShareRequest;
-import java.util.Set;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
@@ -23,6 +20,8 @@ import io.holdfast.agent.proto.v1.OpenSessionReply;
 import io.holdfast.agent.proto.v1.OpenSessionRequest;
 import io.holdfast.agent.proto.v1.PieceReply;
 import io.holdfast.agent.proto.v1.PieceRequest;
+import io.holdfast.agent.proto.v1.ProveShareReply;
+import io.holdfast.agent.proto.v1.ProveShareRequest;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.agent.proto.v1.StorageGrpc;
 import io.holdfast.agent.proto.v1.StoreStatusReply;
@@ -44,6 +43,7 @@ import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;

@@ -1,8 +1,8 @@
 package io.holdfast.agent.tls;
 
-import io.holdfast.standard.RevocationLine;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Permission;
+import io.holdfast.standard.RevocationLine;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;

@@ -1,7 +1,7 @@
 package io.holdfast.node.api;
 
-import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package io.holdfast.node.api;
 
-import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Users and API tokens: the part of {@link NodeApi} about them. Whoever calls has sealed what is secret; no call carries a password, and none

@@ -1,8 +1,8 @@
 package io.holdfast.node.api;
 
-import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** Which site is active, and how that changes: a part of {@link NodeApi}. */
 public interface SiteApi {

@@ -1,10 +1,9 @@
 package io.holdfast.replication.pool;
 
-import io.holdfast.chunk.ClientView;
-import io.holdfast.chunk.FrameKind;
-import java.util.UUID;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.ClientView;
+import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Pooling;
 import io.holdfast.standard.PoolResource;
@@ -15,6 +14,7 @@ import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.UUID;
 import java.util.function.Predicate;
 
 /**

@@ -1,16 +1,10 @@
 package io.holdfast.replication.pool;
 
-import org.jspecify.annotations.Nullable;
-import io.holdfast.agent.proto.v1.ErrorDetail;
-import io.holdfast.agent.storage.StoredPiece;
-import io.holdfast.chunk.PieceHeader;
-import java.util.Optional;
-import io.holdfast.agent.proto.v1.CensusRequest;
-import java.util.stream.Collectors;
-import java.util.Map;
 import io.grpc.Channel;
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.CensusRequest;
+import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.NodesReply;
 import io.holdfast.agent.proto.v1.NodesRequest;
 import io.holdfast.agent.proto.v1.PoolGrpc;
@@ -19,19 +13,25 @@ import io.holdfast.agent.proto.v1.StandingReply;
 import io.holdfast.agent.proto.v1.StandingRequest;
 import io.holdfast.agent.storage.Answers;
 import io.holdfast.agent.storage.StorageClient;
+import io.holdfast.agent.storage.StoredPiece;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.FormatException;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** A member of a pool, as another one or the leader asks it. Calls block. Thread-safe. */
 public final class MemberClient {

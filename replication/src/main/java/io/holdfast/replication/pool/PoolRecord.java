@@ -1,19 +1,19 @@
 package io.holdfast.replication.pool;
 
 import io.holdfast.agent.storage.Share;
-import java.util.HashSet;
-import java.io.UncheckedIOException;
-import java.io.IOException;
-import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.gc.EndedJobs;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.PoolResource;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;

@@ -1,13 +1,11 @@
 package io.holdfast.replication.pool;
 
-import io.holdfast.agent.proto.v1.CensusReply;
-import io.holdfast.agent.proto.v1.CensusRequest;
-import java.util.function.Supplier;
-import java.util.Map;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.proto.v1.CensusReply;
+import io.holdfast.agent.proto.v1.CensusRequest;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.NodesReply;
 import io.holdfast.agent.proto.v1.NodesRequest;
@@ -20,22 +18,24 @@ import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.gc.FrameSet;
 import io.holdfast.chunk.gc.Reach;
-import io.holdfast.chunk.ClientView;
 import io.holdfast.standard.PoolMap;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 
 /** The gRPC service Pool: what a member tells the others, and the leader. Changes nothing, and pins nothing. Thread-safe. */
 public final class PoolService extends PoolGrpc.PoolImplBase {

@@ -1,6 +1,5 @@
 package io.holdfast.replication.pool;
 
-import java.util.function.Predicate;
 import io.holdfast.chunk.Frame;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
@@ -8,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * How far a member of a pool is, and what follows from that of all members. Pure.

@@ -1,12 +1,10 @@
 package io.holdfast.replication.pool;
 
-import io.holdfast.chunk.LogPosition;
-import io.holdfast.chunk.ChunkStore;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import io.holdfast.agent.storage.Answers;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Mender;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,6 +16,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**

@@ -2,8 +2,6 @@ package io.holdfast.replication.state;
 
 import static io.holdfast.replication.state.Codec.uuid;
 
-import java.util.function.UnaryOperator;
-import java.util.function.Predicate;
 import io.holdfast.replication.proto.cluster.v1.State;
 import io.holdfast.replication.state.Reply.Code;
 import io.holdfast.replication.state.Reply.Done;
@@ -17,6 +15,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /** Jobs and what became of their pieces, with the Protected ledger; and of each client, when it was backed up last. */
 final class JobSection extends Section {

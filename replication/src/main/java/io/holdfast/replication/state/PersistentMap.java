@@ -1,8 +1,8 @@
 package io.holdfast.replication.state;
 
-import java.util.Collections;
-import java.util.ArrayList;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;

@@ -4,13 +4,13 @@ import static io.holdfast.replication.state.Codec.epoch;
 import static io.holdfast.replication.state.Codec.resource;
 import static io.holdfast.replication.state.Codec.uuid;
 
-import io.holdfast.standard.ReplicationResource;
 import io.holdfast.modeswitch.ResolveTable;
 import io.holdfast.replication.proto.cluster.v1.State;
 import io.holdfast.replication.state.Reply.Code;
 import io.holdfast.replication.state.Reply.Done;
 import io.holdfast.replication.state.Reply.Refused;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
 import java.util.ArrayList;
 import java.util.List;

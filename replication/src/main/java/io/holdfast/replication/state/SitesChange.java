@@ -1,14 +1,12 @@
 package io.holdfast.replication.state;
 
-import io.holdfast.standard.PoolResource;
-import java.util.TreeSet;
-import java.util.Set;
 import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.replication.state.Reply.Code;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Mbr;
+import io.holdfast.standard.PoolResource;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
@@ -16,6 +14,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Stream;

@@ -1,7 +1,7 @@
 package io.holdfast.replication.state;
 
-import io.holdfast.standard.ClientResource;
 import io.holdfast.agent.Memo;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 
 /**

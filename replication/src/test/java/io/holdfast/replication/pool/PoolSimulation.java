@@ -1,6 +1,5 @@
 package io.holdfast.replication.pool;
 
-import java.util.stream.IntStream;
 import io.grpc.Context;
 import io.holdfast.agent.storage.PoolClient;
 import io.holdfast.agent.storage.Storage;
@@ -34,6 +33,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**

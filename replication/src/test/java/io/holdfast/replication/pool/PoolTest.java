@@ -1,6 +1,8 @@
 package io.holdfast.replication.pool;
 
-import io.holdfast.replication.ship.TestFrames;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.holdfast.agent.storage.PoolClient;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.chunk.ChunkId;
@@ -8,6 +10,7 @@ import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.gc.GcEffect;
+import io.holdfast.replication.ship.TestFrames;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import java.io.IOException;
@@ -26,8 +29,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 /** A pool of a, b and c; d waits to be named. */
 @Tag("slow")

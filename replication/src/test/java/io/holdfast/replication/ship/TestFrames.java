@@ -1,6 +1,5 @@
 package io.holdfast.replication.ship;
 
-import java.io.IOException;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.Frame;
@@ -9,6 +8,7 @@ import io.holdfast.chunk.RecoveryKey;
 import io.holdfast.chunk.Sealer;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
+import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
