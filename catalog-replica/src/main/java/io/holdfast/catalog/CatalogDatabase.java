@@ -52,14 +52,15 @@ public final class CatalogDatabase implements AutoCloseable {
     /** Most entries of a batch, rows of a page. */
     public static final int MAX_BATCH = 1000;
 
+    /** A batch of so many entries may have more behind it. */
+    public static final int FULL_BATCH = 500;
+
     /** What a write passes through, in order: its lock is taken, its rows are there, they are durable. */
     public static final List<String> STEPS = List.of("locked", "written", "committed");
 
     private static final int REBUILD_BATCH = 500;
     private static final int SWEEP_STEP = 20_000;
     private static final long NO_EPOCH = -1;
-
-    private static final int MAX_ASIDE = 100;
 
     private final ApplicationContext context;
     private final Seams seams;
@@ -203,7 +204,8 @@ public final class CatalogDatabase implements AutoCloseable {
      * @param origin incarnation of that database
      * @param batch consecutive entries; those that were applied before are skipped
      * @param gate asked for each piece that is new here, in order. One that is not durable is waited for,
-     *     until a later one is: storages ship in order, so it was passed over, and is set aside
+     *     until a later one is: storages ship in order, so it was passed over, and is set aside. So are
+     *     those of one client that alone hold up a {@link #FULL_BATCH}
      * @return the cursor: all entries up to it are applied or set aside
      * @throws CatalogException.Refused a gap or a disordered batch; nothing applied
      * @throws CatalogException.Parked a piece is not durable here; what precedes it is applied
@@ -451,17 +453,6 @@ public final class CatalogDatabase implements AutoCloseable {
                         UUID.fromString(row.originDatabase()),
                         new CatalogStatus.Applied(row.seq(), Epoch.decode(row.epoch())));
             }
-            List<CatalogStatus.Aside> waiting = new ArrayList<>();
-            for (AsideEntity row : tables.asides().findAll()) {
-                if (waiting.size() < MAX_ASIDE) {
-                    waiting.add(
-                            new CatalogStatus.Aside(
-                                    UUID.fromString(row.key().originDatabase()),
-                                    row.key().seq(),
-                                    UUID.fromString(row.pieceId()),
-                                    row.reason()));
-                }
-            }
             long last = durableSeq.get();
             return new CatalogStatus(
                     database,
@@ -470,7 +461,7 @@ public final class CatalogDatabase implements AutoCloseable {
                     obeyed(tables.fence().findById(FenceEntity.ID).orElseThrow()),
                     pieces,
                     cursors,
-                    waiting,
+                    tables.firstAside(),
                     product);
         });
     }

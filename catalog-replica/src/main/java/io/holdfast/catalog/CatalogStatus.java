@@ -15,7 +15,8 @@ import java.util.UUID;
  * @param maxEpoch highest epoch obeyed by a write; empty before the first
  * @param pieces rows that are not forgotten
  * @param applied what was applied from other databases, by their incarnation
- * @param aside entries of other databases that were passed over and still wait; the first hundred
+ * @param aside entries of other databases that were passed over and still wait; of each database the oldest {@value
+ *     #MOST_ASIDE}, then rows that came without an entry
  * @param product database product and version
  */
 public record CatalogStatus(
@@ -27,6 +28,9 @@ public record CatalogStatus(
         Map<UUID, Applied> applied,
         List<Aside> aside,
         String product) {
+    /** Of one database, so many entries that are set aside are told. */
+    public static final int MOST_ASIDE = 100;
+
     /** Copies map and list. */
     public CatalogStatus {
         applied = Map.copyOf(applied);

@@ -42,6 +42,23 @@ record CatalogTables(
         return applied.findById(origin.toString()).map(AppliedEntity::seq).orElse(0L);
     }
 
+    /** What a status tells of the entries that are set aside. */
+    List<CatalogStatus.Aside> firstAside() {
+        Map<String, Integer> told = new HashMap<>();
+        return asides.findAll().stream()
+                .sorted((a, b) -> Long.compareUnsigned(a.key().seq(), b.key().seq()))
+                .filter(row ->
+                        told.merge(row.key().originDatabase(), 1, Integer::sum)
+                                <= CatalogStatus.MOST_ASIDE)
+                .map(row ->
+                        new CatalogStatus.Aside(
+                                UUID.fromString(row.key().originDatabase()),
+                                row.key().seq(),
+                                UUID.fromString(row.pieceId()),
+                                row.reason()))
+                .toList();
+    }
+
     /** The entries of another database's outbox that are set aside here. */
     Set<Long> aside(UUID origin) {
         Set<Long> found = new HashSet<>();

@@ -3,8 +3,10 @@ package io.holdfast.catalog;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +27,10 @@ record GatedBatch(
     /** How the reason ends of a row that waits for its piece. */
     static final String NOT_DURABLE = " is not durable at this site";
 
-    /** How many entries may wait before nobody looks whether one behind them can be applied. */
+    /**
+     * How many entries may wait before nobody looks whether one behind them can be applied. Those of the client whose row waits
+     * first do not count: it may be stolen, and have written more than this site will ever take.
+     */
     private static final int LOOK_AHEAD = 50;
 
     /**
@@ -51,17 +56,32 @@ record GatedBatch(
         Map<Long, String> held = new TreeMap<>();
         int end = batch.size() - fresh.size();
         int at = end;
+        Optional<UUID> first = Optional.empty();
+        int ofFirst = 0;
         for (OutboxEntry entry : fresh) {
             at++;
-            String why = whyItWaits(entry.change(), known, gate);
+            Optional<UUID> client =
+                    entry.change()
+                            .written()
+                            .filter(_ -> isNewRow(entry.change(), known))
+                            .map(row -> row.record().client());
+            String why =
+                    ofFirst > LOOK_AHEAD && client.equals(first)
+                            ? "an earlier piece of its client" + NOT_DURABLE
+                            : whyItWaits(entry.change(), known, gate);
             if (why != null) {
                 held.put(entry.seq(), why);
-                if (held.size() > LOOK_AHEAD) {
+                first = first.or(() -> client);
+                ofFirst += client.equals(first) ? 1 : 0;
+                if (held.size() - ofFirst > LOOK_AHEAD) {
                     break;
                 }
-            } else if (held.isEmpty() || isNewRow(entry.change(), known)) {
+            } else if (held.isEmpty() || client.isPresent()) {
                 end = at;
             }
+        }
+        if (fresh.size() >= CatalogDatabase.FULL_BATCH && held.size() == ofFirst) {
+            end = batch.size(); // else nobody would ever see what is behind it
         }
         OutboxEntry waiting = end < batch.size() ? batch.get(end) : null;
         String why = waiting == null ? "" : held.getOrDefault(waiting.seq(), "");

@@ -3,6 +3,7 @@ package io.holdfast.node.stores;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.catalog.CatalogChange;
 import io.holdfast.catalog.CatalogClient;
+import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.catalog.CatalogPage;
 import io.holdfast.catalog.CatalogRow;
@@ -48,7 +49,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class CatalogPump {
     private static final Logger LOG = LoggerFactory.getLogger(CatalogPump.class);
-    private static final int BATCH = 500;
+    private static final int BATCH = CatalogDatabase.FULL_BATCH;
     private static final Duration RETRY = Duration.ofSeconds(1);
 
     /** Between two copies into a database whose site has not all the pieces yet. */
@@ -62,6 +63,10 @@ public final class CatalogPump {
     private final Silences silences = new Silences("catalog");
     private final Map<Object, Long> done = new ConcurrentHashMap<>();
     private final Map<Way, List<String>> aside = new ConcurrentHashMap<>();
+
+    /** How far the entries behind those that are told to be aside were offered again: a batch each time, round and round. */
+    private final Map<Way, Long> offered = new ConcurrentHashMap<>();
+
     private final CatalogSweep sweep;
     private final Duration sweepEvery;
 
@@ -162,6 +167,7 @@ public final class CatalogPump {
                 target.aside().stream().filter(a -> a.origin().equals(source.database())).toList();
         Way way = new Way(source.database(), to.endpoint());
         note(way, waiting);
+        long applied = target.appliedSeq(source.database());
         if (!waiting.isEmpty() && isDue(way, RETRY)) {
             for (CatalogStatus.Aside row : waiting) {
                 if (row.seq() > 0) {
@@ -169,8 +175,18 @@ public final class CatalogPump {
                     var _ = to.client().apply(page.database(), ownRows(wanted, page.entries()));
                 }
             }
+            if (waiting.size() >= CatalogStatus.MOST_ASIDE && waiting.getLast().seq() > 0) {
+                // There may be more, and the first ones may be a stolen client's, which wait for
+                // ever.
+                long after = Math.max(waiting.getLast().seq(), offered.getOrDefault(way, 0L));
+                int entries = Math.clamp(applied - after, 0, BATCH);
+                offered.put(way, after + entries < applied ? after + entries : 0);
+                if (entries > 0) {
+                    CatalogClient.OutboxPage page = from.client().readOutbox(after, entries);
+                    var _ = to.client().apply(page.database(), ownRows(wanted, page.entries()));
+                }
+            }
         }
-        long applied = target.appliedSeq(source.database());
         if (!target.follows(source)) {
             if (!copy(from, to, source, wanted)) {
                 return false;

@@ -39,13 +39,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real catalogs of two sites, served as nodes do, and the record as a value. */
 @Tag("slow")
@@ -132,10 +136,14 @@ class CatalogPumpTest {
     }
 
     private static CatalogRow row(int n, String catalog) {
+        return row(n, catalog, TestCluster.CRIT);
+    }
+
+    private static CatalogRow row(int n, String catalog, UUID client) {
         return new CatalogRow(
                 new CatalogRecord(
                         piece(n),
-                        TestCluster.CRIT,
+                        client,
                         "crit",
                         "/data",
                         "files/full",
@@ -377,5 +385,94 @@ class CatalogPumpTest {
         main.record(row(2, "main"), row(3, "main"));
         var _ = pump.round();
         assertThat(pump.round()).as("a row that DR lacks").isFalse();
+    }
+
+    /** Rows of a stolen client, whose pieces the other site does not get for weeks. */
+    private void unshipped(Served at, String catalog, int first, int count) throws Exception {
+        List<CatalogRow> rows = new ArrayList<>();
+        for (int n = first; n < first + count; n++) {
+            rows.add(row(n, catalog, TestCluster.NONCRIT));
+            missing.add(rows.getLast().header());
+        }
+        var _ = at.database().rebuildFrom(TestCluster.FIRST, rows.stream());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {60, 600})
+    void manyRowsOfOneClientHoldUpNoOther(int rows) throws Exception {
+        Served main = local("main", 1);
+        assertThat(pump.round()).isTrue();
+        unshipped(main, "main", 1_000, rows);
+        main.record(row(1, "main"));
+
+        var _ = pump.round();
+
+        assertThat(dr.pieces()).containsExactly(piece(1));
+    }
+
+    /** Retention ends so many pieces of a fleet at once. */
+    @Test
+    void norDoesOneRowBeforeManyTombstones() throws Exception {
+        Served main = local("main", 1);
+        List<CatalogRow> old = IntStream.range(100, 600).mapToObj(n -> row(n, "main")).toList();
+        var _ = main.database().rebuildFrom(TestCluster.FIRST, old.stream());
+        assertThat(pump.round()).isTrue();
+        unshipped(main, "main", 1_000, 1);
+        for (CatalogRow row : old) {
+            var _ = main.database().forget(TestCluster.FIRST, row.piece(), "expired");
+        }
+        main.record(row(1, "main"));
+
+        var _ = pump.round();
+
+        assertThat(dr.pieces()).containsExactly(piece(1));
+    }
+
+    /** Leaves more rows aside than a status tells. */
+    private void crowd(Served at, String catalog) throws Exception {
+        for (int n = 0; n < 3; n++) {
+            unshipped(at, catalog, 1_000 + 40 * n, 40);
+            at.record(row(10 + n, catalog));
+            var _ = pump.round();
+        }
+    }
+
+    /** A large backup is overtaken by a small one, and arrives later. */
+    private void overtaken(Served at, String catalog) throws Exception {
+        missing.add(row(1, catalog).header());
+        at.record(row(1, catalog), row(2, catalog));
+        var _ = pump.round();
+        assertThat(dr.pieces()).contains(piece(2)).doesNotContain(piece(1));
+        missing.remove(row(1, catalog).header());
+    }
+
+    @Test
+    void aRowIsTriedAgainHoweverManyOfAnotherClientAreAside() throws Exception {
+        Served main = local("main", 1);
+        assertThat(pump.round()).isTrue();
+        crowd(main, "main");
+        overtaken(main, "main");
+
+        var _ = pumpOfANewLeader().round();
+
+        assertThat(dr.pieces()).contains(piece(1));
+    }
+
+    /** Else the sweep takes its entry out of the outbox, too. */
+    @Test
+    void alsoWhereThoseAreOfAnotherCatalog() throws Exception {
+        Map<String, Served> both = Map.of("main", local("main", 1), "second", local("second", 3));
+        assertThat(pump.round()).isTrue();
+        Map<String, String> byKey = new TreeMap<>();
+        for (var one : both.entrySet()) {
+            byKey.put(one.getValue().database().status().database().toString(), one.getKey());
+        }
+        List<String> names = List.copyOf(byKey.values());
+        crowd(both.get(names.getFirst()), names.getFirst());
+        overtaken(both.get(names.getLast()), names.getLast());
+
+        var _ = pumpOfANewLeader().round();
+
+        assertThat(dr.pieces()).contains(piece(1));
     }
 }
