@@ -113,13 +113,15 @@ final class JobSection extends Section {
         byClient = PersistentMap.copyOf(own);
     }
 
-    /** The job that is forgotten next, when there are too many; it is looked for among the oldest alone. */
+    /** The job that is forgotten next, when there are too many. It may be a few jobs off. */
     Optional<JobRecord> nextToForget() {
-        // With one site every piece that is kept stays here, and must not hide the jobs behind it.
-        int surplus =
-                all.view().hasOneSite() ? Math.max(0, byId.size() - ClusterState.MAX_JOBS) : 0;
+        return toForget(2 * OLDEST_LOOKED_AT);
+    }
+
+    /** The first that may go, among so many of the oldest and the surplus: pieces that stay at one site must not hide the jobs behind them. */
+    private Optional<JobRecord> toForget(int oldest) {
         return byId.values()
-                .limit(OLDEST_LOOKED_AT + surplus)
+                .limit(oldest + Math.max(0, byId.size() - ClusterState.MAX_JOBS))
                 .filter(job -> job.state() != JobState.OPEN)
                 .filter(job -> !job.isUnprotectedPiece())
                 .filter(job ->
@@ -324,7 +326,7 @@ final class JobSection extends Section {
 
     private void forgetOldJobs() {
         if (byId.size() > ClusterState.MAX_JOBS) {
-            nextToForget().ifPresent(this::forget);
+            toForget(OLDEST_LOOKED_AT).ifPresent(this::forget);
         }
     }
 

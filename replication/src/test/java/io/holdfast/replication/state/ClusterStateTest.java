@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ClusterStateTest {
@@ -111,6 +112,21 @@ class ClusterStateTest {
                 .extracting(r -> r.local().toString())
                 .containsExactly("10.10.11.11:7000");
         assertThat(ClusterState.parse(state.toBytes()).addresses().rows()).hasSize(1);
+    }
+
+    /** Those of a stolen client, for which the other site has no room. */
+    @Test
+    @Tag("slow")
+    void piecesThatStayUnprotectedHoldNoLaterJob() {
+        for (int job = 100; job < ClusterState.MAX_JOBS + 1_000; job++) {
+            done(opened(job));
+            done(job < 200 ? completed(job) : failed(job));
+        }
+        assertThat(state.hasOneSite()).isFalse();
+        assertThat(state.unprotectedPieces().size()).isGreaterThanOrEqualTo(100);
+        assertThat(state.jobs().size()).isLessThan(ClusterState.MAX_JOBS + 101);
+        assertThat(state.isForgotten(id(200))).as("or its piece is not shown protected").isTrue();
+        assertThat(state.isForgotten(id(2_000))).isFalse();
     }
 
     /** Whoever asks how old a client's newest good backup is must not depend on how many others ran since. */
