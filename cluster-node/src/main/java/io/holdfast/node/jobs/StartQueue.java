@@ -99,9 +99,12 @@ final class StartQueue {
                 lookup.state().openJobs().stream()
                         .filter(job -> job.kind().equals("backup"))
                         .toList();
+        // What goes on with a stopped one counts, too: an agent can feign the move that stops it.
         List<JobRecord> own =
                 open.stream()
-                        .filter(job -> Scheduler.isOfSchedule(job.id(), job.client()))
+                        .filter(job ->
+                                Scheduler.isOfSchedule(job.id(), job.client())
+                                        || job.continues().isPresent())
                         .toList();
         long young = now.minus(CALLED).toEpochMilli() * 1000;
         int atWork =

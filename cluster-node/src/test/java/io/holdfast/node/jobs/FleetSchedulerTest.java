@@ -305,4 +305,32 @@ class FleetSchedulerTest {
 
         assertThat(begun).hasSize(2);
     }
+
+    /** Its agent says that a planned move has stopped it, and never ends the job that goes on with it. */
+    @Test
+    void whoFeignsAMoveGetsNoneOfThePlacesThatAreLeftToRestores() {
+        plan(Map.of("cron", "0,1,2,3,4 22 * * *"));
+        UUID thief = cluster.lookup().client("c9").id();
+        for (int start = 0; start < JobRunner.PART; start++) {
+            runBeside(thief, Duration.ofSeconds(start == 0 ? 50 : 60));
+            for (JobRecord job : cluster.state().openJobs()) {
+                if (job.continues().isEmpty()) {
+                    JobRecord stopped = cluster.end(job, JobState.CHECKPOINTED, "");
+                    cluster.apply(
+                            Checkpoints.successor(
+                                    cluster.lookup(), stopped, cluster.lookup().client("c9")));
+                }
+            }
+        }
+        scheduler.heeds(
+                id ->
+                        cluster.job(id).continues().isPresent()
+                                || !cluster.job(id).client().equals(thief),
+                Set::of);
+
+        run(Duration.ofSeconds(30), false);
+
+        assertThat(cluster.state().openJobs()).hasSize(StartQueue.PLACES);
+        assertThat(cluster.state().openJobs()).filteredOn(j -> j.client().equals(thief)).hasSize(1);
+    }
 }
