@@ -6,6 +6,7 @@ import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobView;
 import io.holdfast.standard.Json;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -13,9 +14,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * memory; lines also go to {@code FOLDER/JOB.log}, one JSON object a line, and are read back by the next
  * process. An agent tells its whole log to whoever attaches, so what it tells again is recognised and
  * not noted twice. Bounded: {@value #MAX_JOBS} jobs in memory, {@value #MAX_LINES} lines and
- * {@value #MAX_JOB_BYTES} bytes a job.
+ * {@value #MAX_JOB_BYTES} bytes a job, and {@value #MAX_DISK_BYTES} bytes of long logs on disk.
  * Thread-safe.
  */
 public final class JobJournal {
@@ -38,12 +41,25 @@ public final class JobJournal {
     /** The same of all lines in memory. */
     static final long MAX_BYTES = 64L << 20;
 
+    /** The same of all files but the short ones. */
+    private static final long MAX_DISK_BYTES = 1L << 30;
+
+    /** A file of no more bytes takes a block of the disk anyway. */
+    private static final int SHORT_BYTES = 4096;
+
+    private static final JobView.LogLine REMOVED =
+            new JobView.LogLine(
+                    "WARNING",
+                    "",
+                    "Lines were removed here: the logs of all jobs took too much of this node's disk");
+
     /** Of a line, beside its characters. */
     private static final int LINE_BYTES = 150;
 
     private static final Logger LOG = LoggerFactory.getLogger(JobJournal.class);
 
     private final Path folder;
+    private final long mostOnDisk;
 
     /** Those that were asked for last are the last ones. */
     private final LinkedHashMap<UUID, Heard> jobs = new LinkedHashMap<>(64, 0.75f, true);
@@ -51,7 +67,15 @@ public final class JobJournal {
     /** What all lines in memory take. */
     private long bytes;
 
+    /** Bytes that are written before the files are added up again. */
+    private long untilLook;
+
     public JobJournal(Path folder) {
+        this(folder, MAX_DISK_BYTES);
+    }
+
+    JobJournal(Path folder, long mostOnDisk) {
+        this.mostOnDisk = mostOnDisk;
         try {
             this.folder = Files.createDirectories(folder);
         } catch (IOException e) {
@@ -185,21 +209,51 @@ public final class JobJournal {
         bytes += bytes(line);
         heard.told = heard.lines.size();
         forgetOldest();
+        try {
+            byte[] text = text(line);
+            Files.write(
+                    folder.resolve(job + ".log"),
+                    text,
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.APPEND);
+            untilLook -= text.length;
+            if (untilLook <= 0) {
+                untilLook = mostOnDisk / 16;
+                makeRoom();
+            }
+        } catch (IOException | UncheckedIOException e) {
+            LOG.warn("Line of job {} may not be on disk: {}", job, e.toString());
+        }
+    }
+
+    private static byte[] text(JobView.LogLine line) {
         Json json =
                 Json.object()
                         .put("level", line.level())
                         .put("path", line.path())
                         .put("message", line.message())
                         .build();
-        try {
-            Files.writeString(
-                    folder.resolve(job + ".log"),
-                    json.print() + "\n",
-                    StandardCharsets.UTF_8,
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.APPEND);
-        } catch (IOException e) {
-            LOG.warn("Line of job {} is not on disk: {}", job, e.toString());
+        return (json.print() + "\n").getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Empties the longest logs while all take too much, so a stolen agent pushes out its own. */
+    private void makeRoom() throws IOException {
+        record Log(File file, long bytes, long millis) {}
+        List<Log> logs;
+        try (Stream<Path> files = Files.list(folder)) {
+            logs =
+                    files.map(Path::toFile)
+                            .map(file -> new Log(file, file.length(), file.lastModified()))
+                            .filter(log -> log.bytes() > SHORT_BYTES)
+                            .sorted(
+                                    Comparator.comparingInt((Log log) ->
+                                                    Long.numberOfLeadingZeros(log.bytes()))
+                                            .thenComparingLong(Log::millis))
+                            .toList();
+        }
+        long surplus = logs.stream().mapToLong(Log::bytes).sum() - mostOnDisk;
+        for (int i = 0; surplus > 0; surplus -= logs.get(i++).bytes()) {
+            Files.write(logs.get(i).file().toPath(), text(REMOVED));
         }
     }
 

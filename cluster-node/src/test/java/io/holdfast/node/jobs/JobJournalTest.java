@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -236,5 +237,29 @@ class JobJournalTest {
         UUID job = UUID.randomUUID();
         kept.outcome(job, AgentWords.brief(said.build()));
         assertThat(kept.view(job).outcome().getSerializedSize()).isLessThan(5_000);
+    }
+
+    /** The folder is on the disk of the cluster's record, and no quota counts it. */
+    @Test
+    void longLogsDoNotFillTheDiskAndTakeNoShortOne() throws Exception {
+        Path logs = temp.resolve("jobs");
+        long most = 1 << 20;
+        JobJournal journal = new JobJournal(logs, most);
+        UUID honest = new UUID(1, 0);
+        journal.error(honest, "x".repeat(5_000));
+        for (int job = 1; job <= 10; job++) {
+            for (int line = 0; line < 30; line++) {
+                journal.error(new UUID(1, job), line + "\u20ac".repeat(AgentWords.MAX_CHARS));
+            }
+        }
+
+        try (var files = Files.list(logs)) {
+            assertThat(files.mapToLong(file -> file.toFile().length()).sum())
+                    .isLessThan(most + most / 8);
+        }
+        JobJournal next = new JobJournal(logs, most);
+        assertThat(next.view(honest).lines().getFirst().message()).hasSize(5_000);
+        assertThat(IntStream.rangeClosed(1, 10).mapToObj(job -> next.view(new UUID(1, job))))
+                .anyMatch(view -> view.lines().getFirst().message().contains("removed"));
     }
 }
