@@ -198,7 +198,14 @@ public final class CatalogPump {
             if (page.entries().isEmpty()) {
                 return false;
             }
-            applied = to.client().apply(page.database(), ownRows(wanted, page.entries()));
+            try {
+                applied = to.client().apply(page.database(), ownRows(wanted, page.entries()));
+            } catch (RemoteException.Unavailable parked) {
+                if (!parked.fromServer() || !isGivenUp(page.entries(), source)) {
+                    throw parked;
+                }
+                break;
+            }
         }
         return listsAll(to, awaited(waiting));
     }
@@ -219,13 +226,24 @@ public final class CatalogPump {
 
     /** Without the rows of pieces that nobody waits for any more. */
     private List<CatalogStatus.Aside> awaited(List<CatalogStatus.Aside> rows) {
-        if (rows.isEmpty()) {
-            return rows;
-        }
+        Set<UUID> givenUp = rows.isEmpty() ? Set.of() : givenUp();
+        return rows.stream().filter(row -> !givenUp.contains(row.piece())).toList();
+    }
+
+    /** Whether a page is the end of its outbox, and has only rows of such pieces: no later one passes them over. */
+    private boolean isGivenUp(List<OutboxEntry> page, CatalogStatus source) {
+        Set<UUID> givenUp = givenUp();
+        return page.getLast().seq() >= source.lastSeq()
+                && page.stream()
+                        .map(OutboxEntry::change)
+                        .allMatch(c -> c.written().isPresent() && givenUp.contains(c.piece()));
+    }
+
+    private Set<UUID> givenUp() {
         ClusterState state = record.get();
         Set<UUID> givenUp = new HashSet<>(piecesOf(state.unprotectedPieces()));
         givenUp.removeAll(piecesOf(state.awaitedPieces()));
-        return rows.stream().filter(row -> !givenUp.contains(row.piece())).toList();
+        return givenUp;
     }
 
     private static Set<UUID> piecesOf(List<JobRecord> jobs) {

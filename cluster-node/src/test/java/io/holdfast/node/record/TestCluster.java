@@ -37,12 +37,15 @@ import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Retention;
+import io.holdfast.standard.RevocationResource;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Site;
+import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -328,6 +331,18 @@ public final class TestCluster {
                         reason,
                         "ada",
                         0));
+    }
+
+    /** What revokes a client's agents as of now, as far as the record tells. */
+    public Command revocation(UUID client) {
+        String signed =
+                "holdfast-revocation-1 %s %s agent/%s signature"
+                        .formatted(CLUSTER, Instant.ofEpochSecond(now() / SECOND), client);
+        return new Command.PutResource(
+                new RevocationResource("of " + client, signed, "ada", "")
+                        .toResource(
+                                UUID.nameUUIDFromBytes(signed.getBytes(StandardCharsets.UTF_8))),
+                Command.NEW);
     }
 
     /** Opens a backup. */

@@ -25,14 +25,12 @@ import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.ReplicationResource;
-import io.holdfast.standard.RevocationResource;
 import io.holdfast.standard.Site;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -251,20 +249,34 @@ class CatalogPumpTest {
         var _ = pump.round();
         assertThat(pump.round()).isFalse();
 
-        String signed =
-                "holdfast-revocation-1 %s %s agent/%s signature"
-                        .formatted(
-                                TestCluster.CLUSTER,
-                                Instant.ofEpochSecond(cluster.now() / 1_000_000),
-                                TestCluster.CRIT);
-        cluster.put(
-                new RevocationResource("crit", signed, "ada", "").toResource(new UUID(0x4e7, 1)));
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
         assertThat(pump.round()).isTrue();
         assertThat(cluster.state().unprotectedPieces()).containsExactly(flood);
         cluster.switchover(new Epoch(2, Site.DR));
 
         JobRecord enrolledAnew = cluster.complete(cluster.backup(TestCluster.CRIT, 2));
         assertThat(cluster.state().awaitedPieces()).containsExactly(enrolledAnew);
+    }
+
+    /** No later row passes it over, so it is not set aside. */
+    @Test
+    void norWhereItIsTheLastOne() throws Exception {
+        CatalogRow flood = rowOf(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
+        missing.add(flood.header());
+        Served main = local("main", 1);
+        var _ = pump.round();
+        main.record(row(8, "main"), flood);
+        assertThat(pump.round()).isFalse();
+
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
+        assertThat(pump.round()).isTrue();
+
+        missing.add(row(9, "main").header());
+        main.record(row(9, "main", TestCluster.NONCRIT));
+        assertThat(pump.round()).as("another's row behind it").isFalse();
+        missing.clear();
+        assertThat(pump.round()).isTrue();
+        assertThat(dr.pieces()).contains(flood.piece(), piece(9));
     }
 
     @Test
