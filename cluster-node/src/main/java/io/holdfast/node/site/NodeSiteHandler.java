@@ -31,12 +31,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What a node answers to another: the Raft part as {@link RaftSiteHandler} does it, promises by way of
- * the site machine, and a returned site's jobs only once their bytes and rows have arrived.
+ * the site machine, and a returned site's jobs only once their bytes and rows have arrived. Those of
+ * a revoked client are taken without, and stay unprotected until they have.
  */
 public final class NodeSiteHandler extends RaftSiteHandler {
     private final EpochGuard guard;
@@ -170,15 +172,21 @@ public final class NodeSiteHandler extends RaftSiteHandler {
     public Recovered recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws IOException {
         RecordView lookup = RecordView.in(log.state());
+        // A stolen client may have written more than this site will ever take.
+        BiPredicate<UUID, Long> revoked = lookup.state().revokedSince();
         for (JobRecord job : jobs) {
             boolean known =
                     lookup.state().job(job.id()).filter(j -> j.state().isComplete()).isPresent();
-            if (!known && !hasArrived(lookup, job)) {
+            if (!known
+                    && !revoked.test(job.client(), job.openedMicros())
+                    && !hasArrived(lookup, job)) {
                 throw new SubmitException.Unavailable(
                         "Piece "
                                 + job.row().map(r -> r.piece().toString()).orElse("?")
                                 + " of job "
                                 + job.id()
+                                + " of client "
+                                + job.row().map(CatalogRecord::clientName).orElse("?")
                                 + " has not arrived yet.",
                         null);
             }

@@ -53,11 +53,15 @@ import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.rest.TestPki;
+import io.holdfast.node.site.NodeSiteHandler;
 import io.holdfast.replication.raft.LineageSpec;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
 import io.holdfast.replication.raft.RefusedException;
 import io.holdfast.replication.raft.StorageIncarnation;
+import io.holdfast.replication.ship.ShipReport;
+import io.holdfast.replication.site.MachineReport;
+import io.holdfast.replication.site.NodeStatus;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
@@ -111,6 +115,8 @@ class JobRunnerTest {
     private EpochGuard guard;
     private JobRunner leader;
     private JobJournal journal;
+    private RaftHost raft;
+    private Peers peers;
     private Duration lostAfter = JobEnds.LOST_AFTER;
 
     /** Empty events that an agent tells before each outcome. */
@@ -221,12 +227,11 @@ class JobRunnerTest {
                                 new CatalogResource("main", Endpoint.of(NODE, catalogPort), false)
                                         .toResource(new UUID(0xca, 1)));
         jobs.accept(cluster);
-        RaftHost raft = raft();
+        raft = raft();
         seed(raft, cluster);
         ClusterLog log =
                 new ClusterLog(raft, TestCluster.LOCAL_LINEAGE, guard::max, higher::add, alarms);
-        Peers peers =
-                own(new Peers(node, guard::max, TestCluster::mbr, alarms, InstantSource.system()));
+        peers = own(new Peers(node, guard::max, TestCluster::mbr, alarms, InstantSource.system()));
         journal = new JobJournal(temp.resolve("logs"));
         JobRunner runner = own(new JobRunner(log, peers, journal, alarms, lostAfter));
         eventually("the record is here", () -> log.leads() && log.state().isSeeded());
@@ -756,6 +761,37 @@ class JobRunnerTest {
                 .content()
                 .contains(RecordShare.CUT, story);
         assertThat(RecordShare.isUsedUp(log.state(), TestCluster.NONCRIT)).isFalse();
+    }
+
+    /** It has completed, at a site that was cut off, more than this one will ever take. */
+    @Test
+    void aSiteThatReturnsDoesNotWaitForARevokedClient() throws Exception {
+        List<TestCluster> cutOff = new ArrayList<>();
+        ClusterLog log = follow(cutOff::add, crit(), _ -> Outcome.newBuilder());
+        TestCluster there = cutOff.getFirst();
+        JobRecord flood = there.complete(there.backup(TestCluster.CRIT, 1));
+        NodeStatus status =
+                new NodeStatus(
+                        Site.LOCAL,
+                        "ACTIVE",
+                        Optional.of(log.lineage()),
+                        0,
+                        "test",
+                        ShipReport.NONE,
+                        MachineReport.NONE,
+                        0);
+        NodeSiteHandler site =
+                new NodeSiteHandler(raft, guard, null, () -> status, null, log, peers);
+        UUID lineage = UUID.randomUUID();
+        assertThatThrownBy(() -> site.recover(TestCluster.FIRST, lineage, List.of(flood)))
+                .hasMessageContaining("of client crit has not arrived yet");
+
+        log.submit(there.revocation(TestCluster.CRIT));
+
+        assertThat(site.recover(TestCluster.FIRST, lineage, List.of(flood)).merged())
+                .containsExactly(flood.id());
+        assertThat(log.state().unprotectedPieces()).as("it may still come").hasSize(1);
+        assertThat(log.state().awaitedPieces()).isEmpty();
     }
 
     /** It says nothing, so no message of it would show that it is revoked. */
