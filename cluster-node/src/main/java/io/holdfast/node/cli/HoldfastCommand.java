@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JacksonException;
 import io.holdfast.agent.FileAccess;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ErrorView;
+import io.holdfast.node.api.HealthView;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.config.ConfigException;
 import io.holdfast.standard.FormatException;
@@ -14,6 +15,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPairGenerator;
+import java.security.spec.ECGenParameterSpec;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -23,6 +27,9 @@ import java.util.ServiceLoader;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -151,6 +158,8 @@ public final class HoldfastCommand implements Runnable {
         if (args.length > 0 && List.of("server", "agent", "portal").contains(args[0])) {
             // Before the first logger: these log what they do, the others only trouble.
             setDefault("holdfast.log", "INFO");
+        } else if (args.length > 0 && !ONLY_TEXT.contains(args[args.length - 1])) {
+            Thread.ofPlatform().daemon().name("warm-up").start(HoldfastCommand::warmUp);
         }
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
@@ -159,6 +168,24 @@ public final class HoldfastCommand implements Runnable {
         // end.
         if (code != ExitCode.DONE || !ONLY_TEXT.contains(args[args.length - 1])) {
             System.exit(code);
+        }
+    }
+
+    /**
+     * What nearly every command needs, while its words are read: the JDK's first key of P-256 fills a table, which takes as
+     * long as that, and TLS and JSON read their settings.
+     */
+    private static void warmUp() {
+        try {
+            KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
+            keys.initialize(new ECGenParameterSpec("secp256r1"));
+            var _ = keys.generateKeyPair();
+            SSLContext tls = SSLContext.getInstance("TLSv1.3");
+            tls.init(new KeyManager[0], new TrustManager[0], null);
+            var _ = tls.getDefaultSSLParameters();
+            var _ = ApiJson.read("{\"checks\":{}}", HealthView.class);
+        } catch (GeneralSecurityException | IOException e) {
+            // Whoever needs it will say what is wrong.
         }
     }
 
@@ -185,7 +212,7 @@ public final class HoldfastCommand implements Runnable {
             PrintWriter err,
             Supplier<Optional<Terminal>> terminal,
             String... args) {
-        return run(line(terminal, args.length == 0 ? "" : args[0]), out, err, args);
+        return run(line(terminal, args), out, err, args);
     }
 
     /** The same in a tree of commands that the caller has made. */
@@ -207,28 +234,21 @@ public final class HoldfastCommand implements Runnable {
     }
 
     /**
-     * The tree of commands.
-     *
-     * @param asked the one command that is needed whole; of the others only the name and what it does. To build
-     *     all of them takes longer than most commands do
+     * As much of the tree of commands as these words need: to build all of it takes longer than most commands do. Where they
+     * name no command, it has the name of each, and what it does.
      */
-    static CommandLine line(Supplier<Optional<Terminal>> terminal, String asked) {
+    static CommandLine line(Supplier<Optional<Terminal>> terminal, String... words) {
         CommandLine line = new CommandLine(new HoldfastCommand(terminal));
-        List<Object> commands = new ArrayList<>(COMMANDS);
-        // To look for them opens every jar, which takes as long as all the rest of a command's
-        // help.
-        if (COMMANDS.stream().noneMatch(own -> about(own).name().equals(asked))) {
-            for (CommandContribution contribution : ServiceLoader.load(CommandContribution.class)) {
-                commands.addAll(contribution.commands());
-            }
-        }
-        for (Object command : commands) {
-            Command about = about(command instanceof Class<?> known ? known : command.getClass());
-            if (asked.equals(EVERY) || asked.equals(about.name())) {
-                line.addSubcommand(command);
-            } else {
-                line.getCommandSpec().addSubcommand(about.name(), outline(about));
-            }
+        Optional<Class<?>> own = named(COMMANDS, words, 0);
+        Optional<Class<?>> within =
+                own.flatMap(group -> named(List.of(about(group).subcommands()), words, 1));
+        if (within.isPresent()) {
+            line.addSubcommand(
+                    new CommandLine(outline(about(own.orElseThrow()))).addSubcommand(within.get()));
+        } else if (own.isPresent()) {
+            line.addSubcommand(own.get());
+        } else {
+            addAll(line, words.length == 0 ? "" : words[0]);
         }
         RecordCommands.addTo(line);
         BootstrapCommand.addFields(line);
@@ -238,6 +258,27 @@ public final class HoldfastCommand implements Runnable {
         line.setHelpFactory(Usage::new);
         prepare(line);
         return line;
+    }
+
+    private static Optional<Class<?>> named(List<Class<?>> commands, String[] words, int at) {
+        return commands.stream()
+                .filter(command -> at < words.length && about(command).name().equals(words[at]))
+                .findFirst();
+    }
+
+    private static void addAll(CommandLine line, String asked) {
+        List<Object> commands = new ArrayList<>(COMMANDS);
+        for (CommandContribution contribution : ServiceLoader.load(CommandContribution.class)) {
+            commands.addAll(contribution.commands());
+        }
+        for (Object command : commands) {
+            Command about = about(command instanceof Class<?> known ? known : command.getClass());
+            if (asked.equals(EVERY) || asked.equals(about.name())) {
+                line.addSubcommand(command);
+            } else {
+                line.getCommandSpec().addSubcommand(about.name(), outline(about));
+            }
+        }
     }
 
     private static Command about(Class<?> command) {

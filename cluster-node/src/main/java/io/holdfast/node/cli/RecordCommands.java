@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -91,17 +90,19 @@ final class RecordCommands {
     /** Gives the commands of all types what they lack. */
     static void addTo(CommandLine holdfast) {
         for (Kind kind : Kind.values()) {
-            CommandLine group =
-                    Objects.requireNonNull(holdfast.getSubcommands().get(kind.type().word()));
+            CommandLine group = holdfast.getSubcommands().get(kind.type().word());
+            if (group == null) {
+                continue;
+            }
+            if (kind == Kind.CLIENT
+                    && group.getSubcommands().get("add") instanceof CommandLine add) {
+                ClientCommand.Add.addFields(add.getCommandSpec());
+            }
             if (group.getCommandSpec().usageMessage().description().length == 0) {
                 group.getCommandSpec().usageMessage().description(kind.description());
             }
             if (group.getCommandSpec().userObject() == null) {
-                continue; // an outline, of a command that is not asked for
-            }
-            if (kind == Kind.CLIENT) {
-                ClientCommand.Add.addFields(
-                        Objects.requireNonNull(group.getSubcommands().get("add")).getCommandSpec());
+                continue; // an outline: none of the verbs is asked for
             }
             VERBS.forEach((name, verb) -> {
                 if (!group.getSubcommands().containsKey(name)) {

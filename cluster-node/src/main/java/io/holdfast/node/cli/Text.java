@@ -10,9 +10,9 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** How numbers, times and tables look to people. */
@@ -27,6 +27,9 @@ final class Text {
      * turn the reading direction: those are shown as {@code \\x1b} or {@code \\u202e}. Line feeds stay.
      */
     static String harmless(String text) {
+        if (isPlain(text)) {
+            return text;
+        }
         StringBuilder safe = new StringBuilder(text.length());
         text.codePoints()
                 .forEach(c -> {
@@ -39,6 +42,17 @@ final class Text {
                     }
                 });
         return safe.toString();
+    }
+
+    /** As nearly all text is; a list of clients has a hundred thousand cells. */
+    private static boolean isPlain(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            if (c > '~' || c < ' ' && c != '\n') {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** {@code 999 B}, {@code 1.5 MB}: powers of 1000. */
@@ -133,7 +147,11 @@ final class Text {
             if (cells.length != header.size()) {
                 throw new IllegalArgumentException(cells.length + " cells");
             }
-            rows.add(Stream.of(cells).map(c -> harmless(c).replace("\n", "\\x0a")).toList());
+            String[] shown = new String[cells.length];
+            for (int i = 0; i < shown.length; i++) {
+                shown[i] = harmless(cells[i]).replace("\n", "\\x0a");
+            }
+            rows.add(Arrays.asList(shown));
         }
 
         boolean isEmpty() {
@@ -153,13 +171,16 @@ final class Text {
             }
             StringBuilder text = new StringBuilder();
             for (List<String> row : all) {
-                StringBuilder line = new StringBuilder();
+                int end = text.length();
                 for (int i = 0; i < width.length; i++) {
-                    String pad = " ".repeat(width[i] - length(row.get(i)));
-                    line.append(i == 0 ? "" : "  ")
-                            .append(right.get(i) ? pad + row.get(i) : row.get(i) + pad);
+                    String cell = row.get(i);
+                    int pad = width[i] - length(cell);
+                    text.repeat(' ', right.get(i) ? pad : 0).append(cell);
+                    end = cell.isBlank() ? end : text.length();
+                    text.repeat(' ', right.get(i) ? 2 : pad + 2);
                 }
-                text.append(line.toString().stripTrailing()).append('\n');
+                text.setLength(end);
+                text.append('\n');
             }
             return text.toString();
         }
