@@ -12,7 +12,10 @@ import io.holdfast.node.api.PortalApi;
 import io.holdfast.node.api.Route;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Uuid7;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.lang.reflect.Type;
@@ -29,6 +32,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.zip.GZIPInputStream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RestClient {
     private static final String API = "/api/v1";
+    private static final String GZIP = "gzip";
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private static final Duration QUICK = Duration.ofSeconds(3);
@@ -144,7 +149,12 @@ public final class RestClient {
     }
 
     private Object read(String path, Duration timeout, Type type) {
-        HttpResponse<String> answer = send(request(path, timeout).GET().build(), false);
+        HttpRequest.Builder request = request(path, timeout).GET();
+        if (answerBytes == Long.MAX_VALUE) {
+            // A list of clients shrinks to a fifteenth. A bound would count the packed bytes alone.
+            request.header("Accept-Encoding", GZIP);
+        }
+        HttpResponse<String> answer = send(request.build(), false);
         if (answer.statusCode() / 100 != 2) {
             throw error(answer, false);
         }
@@ -251,7 +261,10 @@ public final class RestClient {
             return http.send(
                     request,
                     HttpResponse.BodyHandlers.limiting(
-                            HttpResponse.BodyHandlers.ofString(), answerBytes));
+                            request.headers().firstValue("Accept-Encoding").isPresent()
+                                    ? RestClient::unpacked
+                                    : HttpResponse.BodyHandlers.ofString(),
+                            answerBytes));
         } catch (ConnectException | HttpConnectTimeoutException e) {
             String why = e.getMessage() == null ? "connection refused" : e.getMessage();
             throw problem(
@@ -278,6 +291,22 @@ public final class RestClient {
             Thread.currentThread().interrupt();
             throw lost(request, write, "interrupted", e);
         }
+    }
+
+    private static HttpResponse.BodySubscriber<String> unpacked(HttpResponse.ResponseInfo answer) {
+        if (!answer.headers().allValues("Content-Encoding").contains(GZIP)) {
+            return HttpResponse.BodyHandlers.ofString().apply(answer);
+        }
+        return HttpResponse.BodySubscribers.mapping(
+                HttpResponse.BodySubscribers.ofByteArray(),
+                packed -> {
+                    try (InputStream in =
+                            new GZIPInputStream(new ByteArrayInputStream(packed), 1 << 16)) {
+                        return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e); // the caller gets an IOException
+                    }
+                });
     }
 
     private static String seconds(HttpRequest request) {
