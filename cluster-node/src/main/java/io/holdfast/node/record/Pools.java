@@ -1,6 +1,6 @@
 package io.holdfast.node.record;
 
-import com.google.common.collect.MapMaker;
+import io.holdfast.agent.Memo;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.replication.state.ClusterState;
@@ -21,14 +21,13 @@ import java.util.Optional;
 /** Questions to the record about pools of storages. Pure. */
 public final class Pools {
     /** Each list of them is read once, for as long as a record has it. */
-    private static final Map<List<VersionedResource>, List<PoolResource>> READ =
-            new MapMaker().weakKeys().makeMap();
+    private static final Memo<List<VersionedResource>, List<PoolResource>> READ = new Memo<>();
 
     private Pools() {}
 
     /** Those of both sites. */
     public static List<PoolResource> of(ClusterState state) {
-        return READ.computeIfAbsent(
+        return READ.of(
                 state.resources(Resource.Type.POOL),
                 all -> all.stream().map(one -> PoolResource.of(one.resource())).toList());
     }

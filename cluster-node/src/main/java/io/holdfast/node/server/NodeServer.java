@@ -294,6 +294,7 @@ final class NodeServer implements AutoCloseable {
         AtomicReference<Rehearsals> rehearsalsRef = new AtomicReference<>();
         storage.serve(
                 shipping,
+                peers,
                 epoch -> DataServers.here(epoch, log, controllerRef.get(), rehearsalsRef.get()));
         PieceGate gate = DataServers.gate(store, peers, log, site, controllerRef::get);
         Optional<CatalogDatabase> catalog =

@@ -9,7 +9,10 @@ import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.OwnStore;
+import io.holdfast.node.record.Catalogs;
 import io.holdfast.node.record.ClusterLog;
+import io.holdfast.node.record.Peers;
+import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.Tempo;
 import io.holdfast.node.stores.PoolMember;
 import io.holdfast.node.stores.Shipping;
@@ -95,7 +98,8 @@ final class StorageParts {
     }
 
     /** Lets agents, nodes and other storages come. */
-    void serve(Shipping shipping, Function<Epoch, CollectorService.Local> here) throws IOException {
+    void serve(Shipping shipping, Peers peers, Function<Epoch, CollectorService.Local> here)
+            throws IOException {
         if (folder.isEmpty()) {
             return;
         }
@@ -110,6 +114,8 @@ final class StorageParts {
                                 identity,
                                 guard::max,
                                 shipping.other(),
+                                piece -> Catalogs.piece(peers, RecordView.in(log.state()), piece),
+                                () -> here.apply(guard.max()).role().equals("BOOT"),
                                 config.data().resolve("grid"),
                                 alarms,
                                 clock));

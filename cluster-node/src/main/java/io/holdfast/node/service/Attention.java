@@ -17,6 +17,7 @@ import io.holdfast.node.view.ClientFacts;
 import io.holdfast.node.view.GroupNeeds;
 import io.holdfast.node.view.Needs;
 import io.holdfast.node.view.Needs.Fact;
+import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.site.MachineReport;
 import io.holdfast.replication.site.SiteDescription;
 import io.holdfast.replication.state.ClusterState;
@@ -99,7 +100,9 @@ public final class Attention {
         List<Fact> facts = new ArrayList<>();
         sites(facts, state);
         for (Site where : List.of(Site.LOCAL, Site.DR)) {
-            shipping.at(where, watch).damage().forEach(d -> facts.add(new Fact.Damage(where, d)));
+            ShipReport report = shipping.at(where, watch);
+            report.damage().forEach(d -> facts.add(new Fact.Damage(where, d)));
+            report.notes().forEach(d -> facts.add(new Fact.Damage(where, d)));
         }
         others.get().stream()
                 .filter(f -> !(f instanceof Fact.Unanswered silent) || isNews(silent))

@@ -70,6 +70,8 @@ public final class PoolKeeper {
             } catch (ApiException e) {
                 LOG.debug(
                         "The pool of device {} stays as it is: {}", device.name(), e.getMessage());
+            } catch (UncheckedIOException e) {
+                LOG.warn("The pool of device {} cannot change: {}", device.name(), e.getMessage());
             }
         }
         ClusterState state = log.state();

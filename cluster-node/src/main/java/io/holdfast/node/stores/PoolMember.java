@@ -13,10 +13,13 @@ import io.holdfast.agent.tls.ChannelCache;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.agent.wire.Wire;
+import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.gc.EndedJobs;
+import io.holdfast.node.record.Catalogs;
 import io.holdfast.node.record.Pools;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.Tempo;
@@ -38,11 +41,13 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -59,6 +64,8 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
     private final Supplier<RequestContext> contexts;
     private final ChannelCache channels;
     private final InstantSource clock;
+    private final PieceWords words;
+    private final BooleanSupplier booting;
     private final Leveller leveller;
     private final PoolGrid grid;
     private volatile IntSupplier writers = () -> 0;
@@ -77,6 +84,8 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
      * @param own where the store is served
      * @param tls of role storage
      * @param far the other site's store or pool
+     * @param rows asks the catalogs for a piece
+     * @param booting whether its node has yet to find out where it stands
      * @param work a folder for the grid
      */
     public PoolMember(
@@ -87,9 +96,13 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
             TlsMaterial tls,
             Supplier<Epoch> epoch,
             Mender.Other far,
+            Function<UUID, Catalogs<CatalogPiece>> rows,
+            BooleanSupplier booting,
             Path work,
             Alarms alarms,
             InstantSource clock) {
+        this.words = new PieceWords(rows);
+        this.booting = booting;
         this.own = own;
         this.site = site;
         this.record = record;
@@ -217,6 +230,26 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
                 .filter(expiry -> expiry.isAt(site) && !expiry.isEverywhere())
                 .map(Expiry::header)
                 .collect(Collectors.toSet());
+    }
+
+    @Override
+    public boolean isRead() {
+        return record.get().isSeeded() && !booting.getAsBoolean();
+    }
+
+    @Override
+    public Word wordOn(PieceHeader piece) {
+        return words.on(record.get(), piece);
+    }
+
+    @Override
+    public boolean isRevoked(PieceHeader piece) {
+        return words.isRevoked(record.get(), piece);
+    }
+
+    @Override
+    public Map<ChunkId, UUID> givenUp() {
+        return words.givenUp(record.get());
     }
 
     @Override

@@ -77,6 +77,7 @@ public final class Shipping implements AutoCloseable {
     private final ShipOptions options;
     private final InstantSource clock;
     private volatile Supplier<List<String>> damage = List::of;
+    private volatile Supplier<List<String>> notes = List::of;
     private volatile @Nullable Shipper shipper;
     private volatile @Nullable Target peer;
     private volatile Mender.@Nullable Other source;
@@ -319,7 +320,7 @@ public final class Shipping implements AutoCloseable {
     public ShipReport report() {
         Shipper now = shipper;
         ShipReport shipped = now == null ? ShipReport.NONE : now.report();
-        return shipped.plus(new ShipReport(ShipStatus.CatchUp.NONE, damage.get()));
+        return shipped.plus(new ShipReport(ShipStatus.CatchUp.NONE, damage.get(), notes.get()));
     }
 
     /** Of all the stores of a site, whichever node has them, as it was last heard. */
@@ -337,8 +338,9 @@ public final class Shipping implements AutoCloseable {
                 .anyMatch(where -> !at(where, watch).damage().isEmpty());
     }
 
-    /** Tells others with each {@link #report} what is damaged here, a sentence each. */
-    void tells(Supplier<List<String>> sentences) {
+    /** Tells others with each {@link #report} what is damaged here, and what else they should know, a sentence each. */
+    void tells(Supplier<List<String>> sentences, Supplier<List<String>> harmless) {
+        notes = harmless;
         damage = sentences;
     }
 

@@ -1,5 +1,6 @@
 package io.holdfast.node.stores;
 
+import io.holdfast.agent.storage.Answers;
 import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.agent.storage.StoreStatus;
@@ -14,7 +15,9 @@ import io.holdfast.node.api.StorageView;
 import io.holdfast.node.record.Catalogs;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
+import io.holdfast.node.record.Pools;
 import io.holdfast.node.record.RecordView;
+import io.holdfast.replication.pool.PoolStanding;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Expiry;
@@ -24,6 +27,7 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.PoolResource;
 import io.holdfast.standard.Site;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -187,6 +191,8 @@ public final class StorageMoves {
                             + " pieces",
                     "They are on their way; see: holdfast storage list");
         }
+        Endpoint home = lookup.at(device.storage(), home(lookup, move)).orElseThrow();
+        Pools.at(lookup.state(), home).ifPresent(this::requireShares);
         List<UUID> running =
                 lookup.state().openJobs().stream()
                         .filter(j ->
@@ -203,11 +209,36 @@ public final class StorageMoves {
                     "Job " + running.getFirst() + " uses the store of site " + now.servedAt(),
                     "Wait until it has ended, or cancel it; see: holdfast jobs");
         }
-        Endpoint home = lookup.at(device.storage(), home(lookup, move)).orElseThrow();
         log.submit(
                 new Command.StorageFailback(
                         device.storage(), found(lookup, move.get(), home), operator(request)));
         return view(RecordView.in(log.state()), device, true);
+    }
+
+    /** That each member has a PIECE frame does not say that it has its share of the chunks. */
+    private void requireShares(PoolResource pool) {
+        if (pool.members().size() == 1) {
+            return;
+        }
+        Map<String, PoolStanding> heard;
+        try {
+            heard =
+                    Answers.of(
+                                    pool.map().nodes(),
+                                    Answers.PROMPT,
+                                    node ->
+                                            peers.member(pool.member(node).orElseThrow().endpoint())
+                                                    .standing())
+                            .given();
+        } catch (RemoteException e) {
+            throw unavailable("The pool at " + pool.storage(), e);
+        }
+        List<String> doubts = PoolStanding.doubts(pool, heard);
+        if (!doubts.isEmpty()) {
+            throw refused(
+                    "The way home waits for " + String.join("; ", doubts),
+                    "See: holdfast storage pool, and holdfast status");
+        }
     }
 
     /** Of the pieces that were thought lost, those that the store has after all. */

@@ -75,13 +75,15 @@ public final class StoreCare implements AutoCloseable {
                                 Sets.union(
                                         expected(log.state(), own, site, store.incarnation()),
                                         leveller.expected()));
-        shipping.tells(() ->
-                Stream.of(
-                                store.failure().stream().map(Verifier::failed),
-                                sentences(scrub.report()).stream(),
-                                leveller.sentences().stream())
-                        .flatMap(some -> some)
-                        .toList());
+        shipping.tells(
+                () ->
+                        Stream.of(
+                                        store.failure().stream().map(Verifier::failed),
+                                        sentences(scrub.report()).stream(),
+                                        leveller.sentences().stream())
+                                .flatMap(some -> some)
+                                .toList(),
+                leveller::notes);
     }
 
     public void start() {

@@ -499,12 +499,11 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                                     ? Optional.of(new ClientView.InPool(_ -> true, _ -> true))
                                     : Optional.empty());
             default -> {
-                Pooling.Sight sight =
-                        store.pooling()
-                                .sight(
-                                        Instant.EPOCH
-                                                .plus(ticket.getEndMicros(), ChronoUnit.MICROS)
-                                                .minus(Tickets.LIFE));
+                // Not the ticket's own time: a client gets a new ticket whenever it hangs up.
+                Instant ordered =
+                        Instant.EPOCH.plus(
+                                ticket.getFields().getBackupTimeMicros(), ChronoUnit.MICROS);
+                Pooling.Sight sight = store.pooling().sight(ordered);
                 yield SessionStore.writing(
                         store,
                         session,

@@ -78,7 +78,7 @@ final class Arrivals {
 
     /**
      * The pieces for a session that begins now. None that is nobody's or has expired: the session would pin it here, while the
-     * others sweep their shares.
+     * others sweep their shares. And one that they have swept is whole again just where somebody else has its chunks.
      *
      * @param skipped those of which this member has not fetched its share
      */
@@ -98,7 +98,10 @@ final class Arrivals {
             }
             return header(id)
                     .filter(piece ->
-                            piece.part() ? sent : record.ended().wants(piece, clock.instant()))
+                            piece.part()
+                                    ? sent
+                                    : record.ended().wants(piece, clock.instant())
+                                            && record.wordOn(piece) == PoolRecord.Word.VOUCHED)
                     .isPresent();
         };
     }

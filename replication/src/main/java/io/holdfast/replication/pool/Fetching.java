@@ -26,6 +26,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One pass in which a member fetches what it lacks: first the pieces that others have, with all their nodes; then its own
@@ -35,6 +37,7 @@ import java.util.function.Predicate;
  * pieces are put off, and those of the others go on.
  */
 final class Fetching implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Leveller.class);
     private static final int BATCH = 256;
 
     /** Where frames come from. */
@@ -45,11 +48,14 @@ final class Fetching implements AutoCloseable {
         /** The other site. */
         Mender.Other far();
 
-        /** Told before the other site is asked: this site lacks something. */
-        void lacks();
+        /** Told before the other site is asked: this site lacks something of a piece. */
+        void lacks(PieceHeader piece);
 
-        /** What a client has taken of this store. */
-        Share share(UUID client);
+        /** At whose cost a piece is fetched. */
+        UUID payer(PieceHeader piece);
+
+        /** What that one has taken of this store. */
+        Share share(UUID payer);
 
         /** Waits as long as the rate asks for so many bytes. @throws IOException when the pass is to end */
         void pace(int bytes) throws IOException;
@@ -62,10 +68,10 @@ final class Fetching implements AutoCloseable {
     private final FrameSet seen;
     private final UUID session = UUID.randomUUID();
     private final ClientView.Frames frames;
-    private final Set<ChunkId> putOff = new HashSet<>();
+    private final Arrears arrears;
 
-    /** The names of the clients that have no room here. */
-    private final Map<UUID, String> cramped = new LinkedHashMap<>();
+    /** The payers that have no room here. */
+    private final Set<UUID> cramped = new HashSet<>();
 
     /** Of the client that it works for now. */
     private Share share = new Share(0);
@@ -74,13 +80,13 @@ final class Fetching implements AutoCloseable {
     long fetched;
 
     /** Frames that nobody gave. */
-    long lacking;
+    private long lacking;
 
-    /** Why not, where somebody did not answer. */
-    String why = "";
+    /** Those of them that are known to be nodes: what lies below them, nobody can tell from garbage. */
+    long lackingNodes;
 
-    /** The first piece that lacks something. */
-    Optional<UUID> hurt = Optional.empty();
+    /** Whether a member that was asked for frames has not answered. */
+    boolean unheard;
 
     /** @param seen nodes below which this member has its share; it gets more of them */
     Fetching(
@@ -88,7 +94,9 @@ final class Fetching implements AutoCloseable {
             Supply supply,
             Predicate<PieceHeader> wanted,
             Predicate<ChunkId> owns,
-            FrameSet seen) {
+            FrameSet seen,
+            Arrears arrears) {
+        this.arrears = arrears;
         this.owns = owns;
         this.seen = seen;
         this.store = store;
@@ -139,15 +147,16 @@ final class Fetching implements AutoCloseable {
         }
         Map<UUID, List<PieceHeader>> byClient = new LinkedHashMap<>();
         for (PieceHeader piece : pieces) {
-            byClient.computeIfAbsent(piece.record().client(), _ -> new ArrayList<>()).add(piece);
+            byClient.computeIfAbsent(supply.payer(piece), _ -> new ArrayList<>()).add(piece);
         }
         List<ChunkId> left = new ArrayList<>();
         for (List<PieceHeader> own : byClient.values()) {
             if (!inRoom(own.getFirst(), () -> take(from, own))) {
                 left.addAll(ids(own));
+                own.forEach(arrears::putOff);
             }
         }
-        putOff.addAll(left);
+
         return left;
     }
 
@@ -176,7 +185,7 @@ final class Fetching implements AutoCloseable {
                     List<ChunkId> lacked =
                             store.missing(session, nodes).stream().mapToObj(nodes::get).toList();
                     for (List<ChunkId> batch : Lists.partition(lacked, BATCH)) {
-                        fetch(batch);
+                        lackingNodes += batch.size() - fetch(pieces.getFirst(), batch).size();
                     }
                 });
         for (PieceHeader piece : pieces) {
@@ -211,20 +220,37 @@ final class Fetching implements AutoCloseable {
                     keeps.accept(nodes);
                     for (List<ChunkId> batch : Lists.partition(lacked, BATCH)) {
                         Set<ChunkId> left = new HashSet<>(batch);
-                        read(
-                                supply.near(),
-                                left,
-                                frame ->
-                                        keeps.accept(
-                                                Frame.parse(frame, 0, frame.length).children()));
-                        lacking += left.size();
+                        var _ =
+                                read(
+                                        supply.near(),
+                                        left,
+                                        frame ->
+                                                keeps.accept(
+                                                        Frame.parse(frame, 0, frame.length)
+                                                                .children()));
+                        lackingNodes += left.size();
                     }
                 });
     }
 
-    /** Fetches this member's frames below a piece. @return false when it has no room for that client */
+    /** Fetches this member's frames below a piece. @return whether it has them all; else the piece is in arrears */
     boolean complete(PieceHeader piece) throws IOException {
-        return inRoom(piece, () -> fetchBelow(piece));
+        long before = lacking;
+        if (!inRoom(piece, () -> fetchBelow(piece))) {
+            arrears.putOff(piece);
+            return false;
+        }
+        if (lacking > before) {
+            arrears.lacks(piece);
+        }
+        return lacking == before;
+    }
+
+    /** Fetches what can be had of a piece that nobody waits for, but for room. */
+    void gather(PieceHeader piece) throws IOException {
+        if (!inRoom(piece, () -> fetchBelow(piece))) {
+            arrears.putOff(piece);
+        }
     }
 
     private interface Work {
@@ -233,8 +259,8 @@ final class Fetching implements AutoCloseable {
 
     /** Works at the cost of a piece's client. @return false when that has no room, now or earlier in this pass */
     private boolean inRoom(PieceHeader piece, Work work) throws IOException {
-        UUID client = piece.record().client();
-        if (cramped.containsKey(client)) {
+        UUID client = supply.payer(piece);
+        if (cramped.contains(client)) {
             return false;
         }
         share = supply.share(client);
@@ -242,33 +268,16 @@ final class Fetching implements AutoCloseable {
             work.run();
             return true;
         } catch (StoreException.Full e) {
-            cramped.put(client, piece.record().clientName());
-            seen.clear(); // some of them were not walked to the end
+            cramped.add(client);
             store.sync();
             return false;
         }
     }
 
-    /** Whether a piece that another member has was left there for want of room. */
-    boolean hasPutOff(ChunkId piece) {
-        return putOff.contains(piece);
-    }
-
-    /** For whom there was no room, for people; empty when there was for all. */
-    String cramped() {
-        return cramped.values().stream()
-                .findFirst()
-                .map(name ->
-                        "has no room for its share of the backups of client "
-                                + name
-                                + (cramped.size() > 1 ? " and others" : "")
-                                + ": the rest of its disk and index is kept for other clients. Make room, or end such pieces: holdfast expire --help")
-                .orElse("");
-    }
-
     private void fetchBelow(PieceHeader piece) throws IOException {
         long before = lacking;
         Waiting waiting = new Waiting();
+        FrameSet walked = new FrameSet();
         Set<ChunkId> lacked = new LinkedHashSet<>();
         Consumer<ChunkId> meet =
                 id -> {
@@ -280,7 +289,9 @@ final class Fetching implements AutoCloseable {
                     int number = frames.number(id);
                     if (number < 0) {
                         lacked.add(id);
-                    } else if (frames.kind(number) == FrameKind.NODE && seen.add(number)) {
+                    } else if (frames.kind(number) == FrameKind.NODE
+                            && !seen.contains(number)
+                            && walked.add(number)) {
                         waiting.add(number);
                     }
                 };
@@ -290,43 +301,49 @@ final class Fetching implements AutoCloseable {
             if (waiting.isEmpty() || lacked.size() >= BATCH) {
                 List<ChunkId> batch = lacked.stream().limit(BATCH).toList();
                 batch.forEach(lacked::remove);
-                fetch(batch).forEach(meet);
+                fetch(piece, batch).forEach(meet);
             } else {
-                children(frames.id(waiting.next())).forEach(meet);
+                children(piece, frames.id(waiting.next())).forEach(meet);
             }
         }
-        if (lacking > before && hurt.isEmpty()) {
-            hurt = Optional.of(piece.record().piece());
+        if (lacking == before) {
+            seen.addAll(
+                    walked); // only now: else the next piece with these nodes would pass for whole
         }
     }
 
-    private List<ChunkId> children(ChunkId node) throws IOException {
+    private List<ChunkId> children(PieceHeader piece, ChunkId node) throws IOException {
         try {
             return frames.children(node);
         } catch (StoreException.Corrupt | StoreException.Missing e) {
-            return fetch(List.of(node)).isEmpty() ? List.of() : frames.children(node);
+            return fetch(piece, List.of(node)).isEmpty() ? List.of() : frames.children(node);
         }
     }
 
     /** Makes frames durable here. @return those that somebody gave */
-    private List<ChunkId> fetch(List<ChunkId> ids) throws IOException {
+    private List<ChunkId> fetch(PieceHeader piece, List<ChunkId> ids) throws IOException {
         Set<ChunkId> left = new LinkedHashSet<>(ids);
         List<ChunkId> came = new ArrayList<>();
         requireRoom();
-        fetch(supply.near(), left, came);
+        unheard |= !fetch(supply.near(), left, came);
         if (!left.isEmpty()) {
-            supply.lacks();
-            fetch(supply.far(), left, came);
+            supply.lacks(piece);
+            var _ = fetch(supply.far(), left, came);
         }
         store.sync();
         fetched += came.size();
         lacking += left.size();
+        lackingNodes +=
+                left.stream()
+                        .mapToInt(frames::place)
+                        .filter(n -> n >= 0 && frames.kind(n) == FrameKind.NODE)
+                        .count();
         return came;
     }
 
-    private void fetch(Mender.Other from, Set<ChunkId> left, List<ChunkId> came)
+    private boolean fetch(Mender.Other from, Set<ChunkId> left, List<ChunkId> came)
             throws IOException {
-        read(
+        return read(
                 from,
                 left,
                 frame -> {
@@ -337,8 +354,9 @@ final class Fetching implements AutoCloseable {
                 });
     }
 
-    /** Hands on those of some frames that a store gives, and takes them out of {@code left}. */
-    private void read(Mender.Other from, Set<ChunkId> left, Mender.Sink sink) throws IOException {
+    /** Hands on those of some frames that a store gives, and takes them out of {@code left}. @return whether it has answered */
+    private boolean read(Mender.Other from, Set<ChunkId> left, Mender.Sink sink)
+            throws IOException {
         try {
             from.read(
                     List.copyOf(left),
@@ -350,10 +368,12 @@ final class Fetching implements AutoCloseable {
                             supply.pace(frame.length);
                         }
                     });
+            return true;
         } catch (StoreException.Full | StoreException.Failed | InterruptedIOException e) {
             throw e;
         } catch (IOException e) {
-            why = String.valueOf(e.getMessage());
+            LOG.debug("Frames are asked for again: {}", e.getMessage());
+            return false;
         }
     }
 

@@ -2,7 +2,9 @@ package io.holdfast.replication.pool;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.LogPosition;
+import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * What a pass of a {@link Leveller} has found.
@@ -10,8 +12,8 @@ import java.util.Set;
  * @param pool its {@link PoolStanding#mark}
  * @param through up to here the member has its share of the pieces in its log, but for {@code skipped}
  * @param damage how many frames its store had found damaged when it began; it needs none of those that still are
- * @param problem why it is not level; empty when it is
- * @param cramped what it has put off for want of room, for people; empty for nothing
+ * @param problem why it cannot say what it has; empty when it can
+ * @param arrears of the pieces of which it has not got its share
  */
 record Found(
         String pool,
@@ -20,15 +22,20 @@ record Found(
         boolean drained,
         long damage,
         String problem,
-        String cramped) {
+        Arrears.Told arrears) {
     static final Found NONE = failed("", "");
 
     static Found failed(String of, String why) {
-        return new Found(of, LogPosition.START, Set.of(), false, 0, why, "");
+        return new Found(of, LogPosition.START, Set.of(), false, 0, why, Arrears.Told.NONE);
     }
 
-    /** What is left to do, for people; empty for nothing. */
-    String trouble() {
-        return problem.isEmpty() ? cramped : problem;
+    /** What is left to do, for people. */
+    List<String> trouble() {
+        return Stream.concat(hurts().stream(), arrears.notes().stream()).toList();
+    }
+
+    /** The part of that which concerns backups. */
+    List<String> hurts() {
+        return problem.isEmpty() ? arrears.damage() : List.of(problem);
     }
 }

@@ -9,7 +9,6 @@ import io.holdfast.chunk.CollectedStore;
 import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Pooling;
-import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.gc.EndedJobs;
 import io.holdfast.chunk.gc.FrameSet;
 import io.holdfast.replication.ship.OtherStore;
@@ -29,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -70,6 +68,7 @@ public final class Leveller implements Pooling, AutoCloseable {
     private final Arrivals arrivals;
     private final IntSupplier writers;
     private final InstantSource clock;
+    private final Passes passes;
     private final Rounds rounds = new Rounds(MOST_REST);
 
     private final Map<String, Integer> silences = new ConcurrentHashMap<>();
@@ -79,12 +78,6 @@ public final class Leveller implements Pooling, AutoCloseable {
 
     /** Set by a mark that has brought nodes: chunks may have been hidden below them. */
     private volatile boolean lookAgain;
-
-    // Of the thread that makes the passes.
-    private final Map<String, MemberClient.Cursor> cursors = new HashMap<>();
-    private final FrameSet seen = new FrameSet();
-    private long seenAt;
-    private long provenAt = System.nanoTime() - MOST_REST.toNanos();
 
     /** How far it is, and of which of its pieces it has its share. */
     record Now(PoolStanding standing, Predicate<ChunkStore.Tailed> whole) {}
@@ -118,6 +111,7 @@ public final class Leveller implements Pooling, AutoCloseable {
             LongSupplier nanos) {
         this.near = new Sources(this::others, nanos);
         this.arrivals = new Arrivals(store, record, clock);
+        this.passes = new Passes(self, store, record, dial, arrivals, this::listen, this::isSilent);
         this.self = self;
         this.store = store;
         this.record = record;
@@ -182,8 +176,8 @@ public final class Leveller implements Pooling, AutoCloseable {
                         || looked && !last.problem().isEmpty()
                         || hasNewDamage(last)
                         || store.failure().isPresent();
-        boolean level = looked && !stuck;
-        boolean hurt = stuck || looked && !last.cramped().isEmpty();
+        boolean level = looked && !stuck && !last.arrears().barsChange();
+        boolean hurt = stuck || looked && !last.hurts().isEmpty();
         return new Now(
                 // The writers last: one that comes later finds the same pool, or a newer one.
                 new PoolStanding(mark, level, level && last.drained(), hurt, writers.getAsInt()),
@@ -199,7 +193,7 @@ public final class Leveller implements Pooling, AutoCloseable {
         return store.damagedFrames() > 0 && store.damageFound() != since.damage();
     }
 
-    /** What is wrong with the pool as this member sees it, a sentence each. Of a silent one, only the first other one tells. */
+    /** What is wrong with the pool's backups as this member sees it, a sentence each. Of a silent one, only the first other one tells. */
     public List<String> sentences() {
         Optional<PoolResource> pool = pool();
         if (pool.isEmpty()) {
@@ -212,8 +206,9 @@ public final class Leveller implements Pooling, AutoCloseable {
                             + node
                             + " of its pool does not answer. The others take new backups; its chunks are read from the other site. Start it, or take it out of the device's storages");
         }
-        if (!result.trouble().isEmpty()) {
-            sentences.add("storage " + self + " of its pool " + result.trouble());
+        List<String> hurts = result.hurts();
+        if (!hurts.isEmpty()) {
+            sentences.addAll(ofSelf(hurts));
         } else if (healing) {
             sentences.add(
                     "storage "
@@ -221,6 +216,15 @@ public final class Leveller implements Pooling, AutoCloseable {
                             + " of its pool lacks chunks; they are put back from the other site");
         }
         return sentences;
+    }
+
+    /** What it has not got of pieces that nobody counts on, a sentence each. */
+    public List<String> notes() {
+        return isPooled() ? ofSelf(result.arrears().notes()) : List.of();
+    }
+
+    private List<String> ofSelf(List<String> said) {
+        return said.stream().map(one -> "storage " + self + " of its pool " + one).toList();
     }
 
     private boolean isSilent(String node) {
@@ -240,8 +244,7 @@ public final class Leveller implements Pooling, AutoCloseable {
 
     @Override
     public boolean isSound() {
-        return pins().isEmpty()
-                && (!isPooled() || withOwn(heard).values().stream().noneMatch(PoolStanding::hurt));
+        return pool().map(pool -> PoolStanding.doubts(pool, withOwn(heard)).isEmpty()).orElse(true);
     }
 
     @Override
@@ -281,6 +284,9 @@ public final class Leveller implements Pooling, AutoCloseable {
     /** Asks all members anew, and takes from them the roots and nodes that this store lacks. */
     @Override
     public Marking beforeMark(Set<ChunkId> expired, EndedJobs ended) throws IOException {
+        if (!record.isRead()) {
+            return new Later(List.of("its node, which has not read the record yet"));
+        }
         Optional<PoolResource> known = pool();
         if (known.isEmpty()) {
             return record.pool().filter(pool -> pool.member(self).isEmpty()).isPresent()
@@ -296,13 +302,13 @@ public final class Leveller implements Pooling, AutoCloseable {
         Map<ChunkId, Integer> confirmed = new HashMap<>();
         FrameSet kept = new FrameSet();
         String mark = PoolStanding.mark(pool);
+        Arrears arrears = new Arrears(self, record, pool);
         try (Fetching fetching =
-                new Fetching(
-                        store,
-                        supply(pool, far, () -> healing = true),
+                fetching(
+                        pool,
                         piece -> over.wants(piece, clock.instant()),
-                        share(pool),
-                        new FrameSet())) {
+                        new FrameSet(),
+                        arrears)) {
             for (PoolMap.Member member : others(pool)) {
                 MemberClient client = dial.apply(member);
                 Set<ChunkId> whole = new HashSet<>();
@@ -321,11 +327,11 @@ public final class Leveller implements Pooling, AutoCloseable {
                                 });
                 whole.forEach(piece -> confirmed.merge(piece, 1, Integer::sum));
             }
-            if (fetching.fetched > 0 || fetching.lacking > 0) {
+            if (fetching.fetched > 0 || fetching.lackingNodes > 0) {
                 lookAgain = true;
             }
-            if (fetching.lacking > 0) {
-                return new Later(List.of("frames of the pool that no member gives"));
+            if (fetching.lackingNodes > 0) {
+                return new Later(List.of("nodes of the pool that no member gives"));
             }
         } catch (RemoteException e) {
             return new Later(
@@ -337,7 +343,21 @@ public final class Leveller implements Pooling, AutoCloseable {
         return new Shared(share(pool), confirmed.keySet(), kept);
     }
 
-    private Paced supply(PoolResource pool, Mender.Other beyond, Runnable onLack) {
+    /** From the others, or else from the other site. That it lacks chunks of a piece in arrears is no news. */
+    private Fetching fetching(
+            PoolResource pool, Predicate<PieceHeader> wanted, FrameSet seen, Arrears arrears) {
+        Consumer<PieceHeader> onLack =
+                piece -> {
+                    if (!healing
+                            && !result.skipped().contains(piece.id())
+                            && arrears.counts(piece)) {
+                        healing = true;
+                    }
+                };
+        return new Fetching(store, supply(pool, far, onLack), wanted, share(pool), seen, arrears);
+    }
+
+    private Paced supply(PoolResource pool, Mender.Other beyond, Consumer<PieceHeader> onLack) {
         return new Paced(
                 record, pool, near, beyond, onLack, rounds::rest, new Pace(System::nanoTime));
     }
@@ -417,19 +437,31 @@ public final class Leveller implements Pooling, AutoCloseable {
                 || hasNewDamage(before)) {
             lookAgain = false;
             before = Found.NONE;
-            cursors.clear();
-            seen.clear();
+            passes.forget();
         }
 
         Found now;
+        Arrears arrears = new Arrears(self, record, pool);
         try (Fetching fetching =
-                new Fetching(
-                        store,
-                        supply(pool, far, () -> healing = true),
+                fetching(
+                        pool,
                         piece -> record.ended().wants(piece, clock.instant()),
-                        share(pool),
-                        seen)) {
-            now = pass(pool, before, fetching);
+                        passes.seen,
+                        arrears)) {
+            now =
+                    passes.make(
+                            pool,
+                            before,
+                            fetching,
+                            arrears,
+                            spare ->
+                                    new Fetching(
+                                            store,
+                                            supply(pool, (_, _) -> {}, _ -> {}),
+                                            spare,
+                                            share(pool),
+                                            new FrameSet(),
+                                            arrears));
             if (fetching.fetched > 0) {
                 LOG.info(
                         "Storage {} has fetched {} frames of its share of {}",
@@ -446,213 +478,11 @@ public final class Leveller implements Pooling, AutoCloseable {
         if (!now.trouble().isEmpty()
                 && !now.trouble().equals(result.trouble())
                 && rounds.isOpen()) {
-            LOG.warn("Storage {} {}", self, now.trouble());
+            now.trouble().forEach(one -> LOG.warn("Storage {} {}", self, one));
         }
         result = now;
         healing = false;
         return now.trouble().isEmpty();
-    }
-
-    private Found pass(PoolResource pool, Found before, Fetching fetching) throws IOException {
-        String mark = PoolStanding.mark(pool);
-        boolean first = before.pool().isEmpty();
-        long damage = first ? store.damageFound() : before.damage();
-        long generation = store.frames(UUID.randomUUID()).generation();
-        if (generation != seenAt) {
-            seen.clear(); // what was found may be a fossil by now, or damaged
-            seenAt = generation;
-        }
-
-        // Who is to go may be silent, and the only one that has a piece.
-        boolean parting = pool.members().size() > pool.goal().members().size();
-        Set<ChunkId> proven = Set.of();
-        if (first
-                || !pool.leaving().isEmpty()
-                || System.nanoTime() - provenAt > MOST_REST.toNanos()) {
-            provenAt = System.nanoTime();
-            proven = parting ? record.stored() : record.proven();
-        }
-        // In this order: who is quiet has part in no piece that is not listed afterwards.
-        Map<String, PoolStanding> leavers = pool.leaving().isEmpty() ? Map.of() : listen(pool);
-        boolean quiet = PoolStanding.areLeaversQuiet(pool, leavers);
-        boolean everybody = true;
-        boolean again = false;
-        Set<ChunkId> listed = new HashSet<>();
-        for (PoolMap.Member member : others(pool)) {
-            if (pool.isJoining(member.node())) {
-                continue;
-            }
-            boolean all = !cursors.containsKey(member.node());
-            long fetched = fetching.fetched;
-            boolean answered =
-                    pull(
-                            member,
-                            fetching,
-                            all,
-                            first && pool.isJoining(self) ? listed::addAll : _ -> {});
-            again |= all && fetching.fetched > fetched;
-            everybody &= answered;
-            quiet &=
-                    answered
-                            || !leavers.containsKey(member.node())
-                                    && pool.leaving().contains(member);
-        }
-        if (pool.isJoining(self) && cursors.isEmpty()) {
-            return Found.failed(
-                    mark,
-                    "cannot fetch its share: none of "
-                            + String.join(", ", pool.map().nodes())
-                            + " answers. Start one of them, if need be with a new store");
-        }
-        if (again) {
-            seen.clear();
-        }
-        Found walked =
-                walk(
-                        pool,
-                        again ? Found.NONE : before,
-                        fetching,
-                        first && everybody && pool.isJoining(self) ? listed::contains : _ -> true);
-        if (!walked.problem().isEmpty()) {
-            return walked;
-        }
-        long gone = 0;
-        for (ChunkId piece : everybody || parting ? proven : Set.<ChunkId>of()) {
-            gone += store.holds(piece) || fetching.hasPutOff(piece) ? 0 : 1;
-        }
-        if (gone > 0) {
-            return Found.failed(
-                    mark,
-                    "lacks "
-                            + gone
-                            + " of the pieces that the record proves to be there"
-                            + (everybody
-                                    ? ", as do the others. The other site sends them to a pool of new stores"
-                                    : ". Start the members that do not answer")
-                            + "; else: holdfast verify --heal, and end those that it still names: holdfast expire --help");
-        }
-        String cramped = fetching.cramped();
-        if (first && parting && cramped.isEmpty()) {
-            takeSpare(pool);
-        }
-        return new Found(mark, walked.through(), walked.skipped(), quiet, damage, "", cramped);
-    }
-
-    /** Takes its share of {@link PoolRecord#spare} pieces, as far as members give it: they may have been swept in part. */
-    private void takeSpare(PoolResource pool) throws IOException {
-        Set<ChunkId> spare = record.spare();
-        if (spare.isEmpty()) {
-            return;
-        }
-        try (Fetching fetching =
-                new Fetching(
-                        store,
-                        supply(pool, (_, _) -> {}, () -> {}),
-                        piece -> spare.contains(piece.id()),
-                        share(pool),
-                        new FrameSet())) {
-            for (String node : cursors.keySet()) {
-                MemberClient client = dial.apply(pool.member(node).orElseThrow());
-                var _ =
-                        client.pages(
-                                null,
-                                page ->
-                                        fetching.pull(
-                                                client,
-                                                page.pieces().stream()
-                                                        .filter(spare::contains)
-                                                        .toList(),
-                                                true));
-            }
-            for (ChunkId id : spare) {
-                Optional<PieceHeader> piece = fetching.wanted(id);
-                if (piece.isPresent()) {
-                    fetching.complete(piece.get());
-                }
-            }
-            if (!fetching.cramped().isEmpty()) {
-                throw new StoreException.Full("it " + fetching.cramped());
-            }
-        }
-    }
-
-    /** @return whether the member has answered */
-    private boolean pull(
-            PoolMap.Member member, Fetching fetching, boolean all, Consumer<List<ChunkId>> listed)
-            throws IOException {
-        if (isSilent(member.node())) {
-            return false;
-        }
-        MemberClient client = dial.apply(member);
-        try {
-            cursors.put(
-                    member.node(),
-                    client.pages(
-                            cursors.get(member.node()),
-                            page -> {
-                                listed.accept(page.pieces());
-                                fetching.pull(client, page.pieces(), all);
-                            }));
-            return true;
-        } catch (RemoteException e) {
-            LOG.debug("Storage {} is asked again: {}", member.node(), e.getMessage());
-            cursors.remove(member.node());
-            return false;
-        }
-    }
-
-    /** Completes the pieces that have come since, and those that were not wanted then. */
-    private Found walk(
-            PoolResource pool, Found before, Fetching fetching, Predicate<ChunkId> isOfPool)
-            throws IOException {
-        String mark = PoolStanding.mark(pool);
-        List<ChunkStore.Tailed> fresh = store.pieces(before.through(), Integer.MAX_VALUE);
-        List<ChunkId> pieces = new ArrayList<>();
-        fresh.forEach(piece -> pieces.add(piece.id()));
-        if (!fresh.isEmpty()) {
-            pieces.addAll(before.skipped());
-        }
-        Set<ChunkId> skipped = new HashSet<>(fresh.isEmpty() ? before.skipped() : Set.of());
-
-        for (ChunkId id : pieces) {
-            Optional<PieceHeader> piece = fetching.wanted(id);
-            if (piece.isEmpty()) {
-                if (store.holds(id)) {
-                    skipped.add(id);
-                }
-                continue;
-            }
-            if (!isOfPool.test(id)) {
-                return Found.failed(
-                        mark,
-                        "has piece "
-                                + piece.get().record().piece()
-                                + ", which the pool has not. Who joins needs an empty store: move its folder away, then: holdfast storage give-up --help");
-            }
-            if (fetching.complete(piece.get())) {
-                arrivals.levelled(id);
-            } else {
-                skipped.add(id);
-            }
-        }
-        if (fetching.lacking > 0) {
-            return Found.failed(
-                    mark,
-                    "lacks "
-                            + fetching.lacking
-                            + " chunks that neither the others nor the other site give"
-                            + fetching.hurt.map(id -> ", for example of piece " + id).orElse("")
-                            + (fetching.why.isEmpty() ? "" : " (" + fetching.why + ")")
-                            + ". If they are lost for good, end such pieces: holdfast expire --help");
-        }
-        return new Found(
-                mark,
-                fresh.isEmpty() ? before.through() : fresh.getLast().after(),
-                skipped,
-                false,
-                0,
-                "",
-                "");
     }
 
     @Override

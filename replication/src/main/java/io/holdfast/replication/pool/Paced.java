@@ -2,11 +2,16 @@ package io.holdfast.replication.pool;
 
 import io.holdfast.agent.piece.Pace;
 import io.holdfast.agent.storage.Share;
+import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.PoolResource;
 import java.io.InterruptedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 
 /**
@@ -19,13 +24,23 @@ record Paced(
         PoolResource pool,
         Mender.Other near,
         Mender.Other far,
-        Runnable onLack,
+        Consumer<PieceHeader> onLack,
         LongPredicate rest,
         Pace rate)
         implements Fetching.Supply {
     @Override
-    public void lacks() {
-        onLack.run();
+    public void lacks(PieceHeader piece) {
+        onLack.accept(piece);
+    }
+
+    /** A thief's flood has taken the room of his client's earlier backups, too. Once it is given up, they count apart. */
+    @Override
+    public UUID payer(PieceHeader piece) {
+        UUID client = piece.record().client();
+        Map<ChunkId, UUID> givenUp = record.givenUp();
+        return !givenUp.containsKey(piece.id()) && givenUp.containsValue(client)
+                ? UUID.nameUUIDFromBytes(("kept of " + client).getBytes(StandardCharsets.UTF_8))
+                : client;
     }
 
     @Override

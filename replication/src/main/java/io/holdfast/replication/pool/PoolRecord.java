@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -40,6 +41,28 @@ public interface PoolRecord {
 
     /** The PIECE frames that have expired at its site alone: that keeps them for as long as the other site is not seen to. */
     Set<ChunkId> spare();
+
+    /** False while its node starts: the record may then have a pool that it has not read of. */
+    boolean isRead();
+
+    /** Whether a whole piece is a backup. Where the record has forgotten its job, the catalogs are asked, and that blocks. */
+    Word wordOn(PieceHeader piece);
+
+    /** Whether the piece's client was revoked after it had made it. */
+    boolean isRevoked(PieceHeader piece);
+
+    /** The PIECE frames of revoked clients that an operator has ended, while that can be taken back; each with its client. */
+    Map<ChunkId, UUID> givenUp();
+
+    /** What is said of a piece. */
+    enum Word {
+        /** The record knows its job, or a catalog lists it. */
+        VOUCHED,
+        /** Neither does. It stays a root, since a catalog can lose rows; but members may have swept their shares of it. */
+        NOBODYS,
+        /** A catalog does not answer. */
+        UNKNOWN
+    }
 
     /**
      * Pieces that are no roots.

@@ -13,10 +13,9 @@ import java.util.function.Predicate;
  * How far a member of a pool is, and what follows from that of all members. Pure.
  *
  * @param pool the {@link #mark} of the pool as it obeys it; all else is said of that
- * @param level it has its share of all pieces that it knew of when it looked last; or, when it is also hurt, of all but those
- *     of clients that it has no room for
+ * @param level it has its share of all pieces that it knew of when it looked last, but for {@link Arrears} that hold up nothing
  * @param drained and it looked after those who leave had stopped taking frames
- * @param hurt it knows of a frame that it should have, and has not got
+ * @param hurt it knows of a backup's frame that it should have, and has not got
  * @param writers sessions that may commit
  */
 public record PoolStanding(String pool, boolean level, boolean drained, boolean hurt, int writers) {
@@ -35,7 +34,6 @@ public record PoolStanding(String pool, boolean level, boolean drained, boolean 
         List<PoolStanding> level =
                 heard.entrySet().stream()
                         .filter(one -> pool.goal().nodes().contains(one.getKey()))
-                        .filter(one -> !one.getValue().hurt || mayPutOff(pool, one.getKey()))
                         .map(Map.Entry::getValue)
                         .filter(one -> one.pool.equals(mark) && one.level)
                         .toList();
@@ -46,14 +44,6 @@ public record PoolStanding(String pool, boolean level, boolean drained, boolean 
             return pool.switched();
         }
         return level.stream().allMatch(PoolStanding::drained) ? pool.drained() : pool;
-    }
-
-    /**
-     * Whether a change may end though a member has no room for some pieces. Those who have their chunks keep them, so nobody may
-     * leave. One who joins without room is too small.
-     */
-    private static boolean mayPutOff(PoolResource pool, String node) {
-        return pool.goal().members().containsAll(pool.members()) && !pool.isJoining(node);
     }
 
     /** Whether no member that leaves can take part in a commit any more, as far as it answers. */
@@ -94,5 +84,16 @@ public record PoolStanding(String pool, boolean level, boolean drained, boolean 
             }
         }
         return reasons;
+    }
+
+    /** Why the pool is not known to have all its backups whole; empty when it is. */
+    public static List<String> doubts(PoolResource pool, Map<String, PoolStanding> heard) {
+        List<String> reasons = unsettled(pool, heard);
+        return !reasons.isEmpty()
+                ? reasons
+                : pool.map().nodes().stream()
+                        .filter(node -> heard.containsKey(node) && heard.get(node).hurt)
+                        .map(node -> "storage " + node + " of the pool, which lacks chunks")
+                        .toList();
     }
 }

@@ -1,7 +1,7 @@
 package io.holdfast.replication.ship;
 
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * What a node tells others of the shipping of its store.
@@ -9,8 +9,9 @@ import java.util.List;
  * @param catchUp the newest time that the peer had to catch up
  * @param damage frames that cannot be shipped because their bytes are damaged, in words; the first
  *     {@value #MAX_DAMAGE} of them
+ * @param notes what people should know of the store, and puts no backup in doubt; as many
  */
-public record ShipReport(ShipStatus.CatchUp catchUp, List<String> damage) {
+public record ShipReport(ShipStatus.CatchUp catchUp, List<String> damage, List<String> notes) {
     /** How many damaged frames are told of at most. */
     public static final int MAX_DAMAGE = 20;
 
@@ -21,11 +22,20 @@ public record ShipReport(ShipStatus.CatchUp catchUp, List<String> damage) {
 
     /** Keeps the first {@value #MAX_DAMAGE} of a longer list, and the start of a longer text. */
     public ShipReport {
-        damage =
-                damage.stream()
-                        .limit(MAX_DAMAGE)
-                        .map(d -> d.substring(0, Math.min(d.length(), MAX_TEXT)))
-                        .toList();
+        damage = brief(damage);
+        notes = brief(notes);
+    }
+
+    /** One without notes. */
+    public ShipReport(ShipStatus.CatchUp catchUp, List<String> damage) {
+        this(catchUp, damage, List.of());
+    }
+
+    private static List<String> brief(List<String> said) {
+        return said.stream()
+                .limit(MAX_DAMAGE)
+                .map(d -> d.substring(0, Math.min(d.length(), MAX_TEXT)))
+                .toList();
     }
 
     static ShipReport of(ShipStatus.CatchUp catchUp, List<ShipStatus.Damage> damage) {
@@ -39,8 +49,9 @@ public record ShipReport(ShipStatus.CatchUp catchUp, List<String> damage) {
 
     /** Of two stores of one site. */
     public ShipReport plus(ShipReport other) {
-        List<String> both = new ArrayList<>(damage);
-        both.addAll(other.damage);
-        return new ShipReport(catchUp.plus(other.catchUp), both);
+        return new ShipReport(
+                catchUp.plus(other.catchUp),
+                Stream.concat(damage.stream(), other.damage.stream()).toList(),
+                Stream.concat(notes.stream(), other.notes.stream()).toList());
     }
 }

@@ -87,6 +87,7 @@ final class SiteMessages {
                 .setMbrRevision(d.mbrRevision())
                 .setCatchUp(toProto(d.shipping().catchUp()))
                 .addAllDamage(d.shipping().damage())
+                .addAllStoreNotes(d.shipping().notes())
                 .setClockMicros(d.machine().clockMicros())
                 .addAllDisks(
                         d.machine().disks().stream()
@@ -146,7 +147,8 @@ final class SiteMessages {
                 p.getVersion(),
                 new ShipReport(
                         p.hasCatchUp() ? of(p.getCatchUp()) : ShipStatus.CatchUp.NONE,
-                        p.getDamageList()),
+                        p.getDamageList(),
+                        p.getStoreNotesList()),
                 new MachineReport(
                         p.getClockMicros(),
                         p.getDisksList().stream()

@@ -130,27 +130,73 @@ class PoolBadLuckTest {
 
         newDisk("c");
         become("b"); // nobody waits for it
-        pool.at("b").kill(); // ends what a read that was cut may still pin
-        pool.at("b").start();
         pool.collect();
         assertThat(pool.at("b").store.inventory()).isEmpty();
     }
 
     @Test
-    void rotStopsAPoolOnlyWhileABackupNeedsTheChunk() throws IOException {
-        become("a", "b");
+    void aLostChunkHoldsUpNothingButItsOwnPiece() throws IOException {
         ChunkId header = pool.backUp(piece);
-        pool.settle();
-        pool.at("b").rot(chunkOf("b"));
+        become("a", "b");
+        byte[] lost = chunkOf("b");
+        pool.at("a").rot(lost);
+        pool.at("b").rot(lost);
         assertThat(pool.at("b").leveller.standing().level()).isFalse();
+        TestFrames.Piece garbage = TestFrames.ofAnother(2, 10);
+        pool.expired.add(pool.backUp(garbage));
         pool.settle();
-        assertThat(pool.at("a").collect()).isInstanceOf(GcEffect.Wait.class);
+        pool.collect();
+
+        assertThat(pool.at("b").leveller.sentences())
+                .singleElement()
+                .asString()
+                .contains("piece " + new UUID(9, 1) + " of client crit");
+        assertThat(pool.at("a").leveller.isSound()).isFalse();
+        assertThat(garbage.below()).noneMatch(this::isAnywhere);
+        assertThat(piece.below())
+                .filteredOn(frame -> frame != lost)
+                .as("also what it had handed over")
+                .allMatch(frame -> pool.at("a").store.holds(Frame.id(frame)));
+
+        become("b", "c");
+        pool.at("a").kill();
+        pool.collect();
+        assertThat(piece.below()).filteredOn(frame -> frame != lost).allMatch(this::isAnywhere);
 
         pool.expired.add(header);
         pool.settle();
         pool.collect();
-        assertThat(pool.at("a").chunks()).isZero();
-        become("a", "b", "c");
+        assertThat(piece.below()).noneMatch(this::isAnywhere);
+    }
+
+    private boolean isAnywhere(byte[] frame) {
+        return pool.running().stream().anyMatch(member -> member.store.holds(Frame.id(frame)));
+    }
+
+    @Test
+    void nothingIsSweptBelowANodeThatNobodyCanRead() throws IOException {
+        become("a", "b");
+        pool.backUp(piece);
+        pool.at("a").rot(piece.node());
+        pool.at("b").rot(piece.node());
+        pool.settle();
+        pool.collect();
+        assertThat(piece.chunks()).allMatch(this::isAnywhere);
+    }
+
+    /** It has chunks of a piece that only the other one has kept. */
+    @Test
+    void aMemberThatHasNotReadTheRecordDoesNotMark() throws IOException {
+        become("a", "b");
+        try (TestPool.Job job = pool.begin(piece, List.of())) {
+            job.send(piece.below());
+        }
+        pool.at("a").store.frames(UUID.randomUUID()).appendPiece(piece.header());
+        pool.at("b").booting = true;
+        for (int round = 0; round < 3; round++) {
+            assertThat(pool.at("b").collect()).isInstanceOf(GcEffect.Wait.class);
+        }
+        assertThat(piece.chunks()).allMatch(this::isAnywhere);
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.holdfast.agent.storage.PoolClient;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.replication.ship.ShipOptions;
@@ -99,6 +100,46 @@ class PoolRoomTest {
         pool.wish("b");
         pool.settle();
         assertThat(pool.record.state()).isEqualTo("moving");
+    }
+
+    /** Its earlier backup is put off, too, since the flood has taken its client's room. */
+    @Test
+    void aMemberLeavesOnceTheClientIsRevokedAndItsFloodIsEnded() throws IOException {
+        ChunkId thiefs = withoutB(flood);
+        pool.settle();
+        TestFrames.Piece earlier = TestFrames.ofAnother(2, ownedByB(2_000, 2, 100));
+        withoutB(earlier);
+        UUID client = PieceHeader.parse(flood.header()).record().client();
+        pool.revoked.add(client);
+        pool.wish("b");
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("moving");
+
+        pool.givenUp.put(thiefs, client);
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("steady");
+        pool.at("a").kill();
+        pool.restores(earlier);
+        pool.backUp(TestFrames.piece(3, ownedByB(3_000, 2, 10_000)));
+    }
+
+    @Test
+    void whatIsPutOffOfARevokedClientPutsNoBackupInDoubt() throws IOException {
+        withoutB(flood);
+        pool.revoked.add(PieceHeader.parse(flood.header()).record().client());
+        pool.at("c").diskBytes = DISK / 10;
+        pool.wish("a", "b", "c");
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("steady");
+        assertThat(pool.at("c").leveller.notes())
+                .singleElement()
+                .asString()
+                .contains("has no room");
+        assertThat(pool.running())
+                .allMatch(member ->
+                        member.leveller.sentences().isEmpty() && member.leveller.isSound());
+        pool.collect();
+        pool.restores(flood);
     }
 
     @Test

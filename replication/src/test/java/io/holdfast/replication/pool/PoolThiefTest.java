@@ -213,4 +213,67 @@ class PoolThiefTest {
         }
         assertThat(pool.running()).noneMatch(member -> member.store.holds(header));
     }
+
+    /** A session at a keeps it there while the others sweep; then the record forgets its job. */
+    private void comeBackHollow() throws IOException {
+        pool.expired.add(pool.backUp(guess));
+        try (var _ = nextJob("a")) {
+            pool.collect();
+        }
+        assertThat(pool.at("b").store.holds(header)).isFalse();
+        pool.expired.remove(header);
+        pool.nobodys.add(header);
+        pool.collect();
+        pool.settle();
+    }
+
+    @Test
+    void aPieceThatComesBackHollowHoldsUpNothing() throws IOException {
+        comeBackHollow();
+        assertThat(pool.at("b").leveller.notes())
+                .singleElement()
+                .asString()
+                .contains("piece " + new UUID(9, 1), "holdfast expire --client crit");
+        assertThat(pool.running())
+                .allMatch(member ->
+                        member.leveller.sentences().isEmpty() && member.leveller.isSound());
+
+        TestFrames.Piece garbage = TestFrames.piece(2, 30, 20);
+        pool.expired.add(pool.backUp(garbage));
+        long kept =
+                guess.chunks().stream()
+                        .filter(chunk -> pool.record.map().isOwner("a", Frame.id(chunk).prefix()))
+                        .count();
+        pool.collect();
+        assertThat(pool.at("a").chunks()).isEqualTo(kept);
+        assertThat(pool.at("b").chunks()).isZero();
+
+        pool.at("c").kill();
+        pool.wish("a", "b");
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("steady");
+    }
+
+    @Test
+    void norDoesItSayThatAnotherClientHasItsChunks() throws IOException {
+        pool.backUp(TestFrames.piece(2, guess.chunks()));
+        comeBackHollow();
+        assertThat(pool.holds(guess)).isTrue();
+        try (TestPool.Job job = nextJob("a", "b", "c")) {
+            assertThat(told(job, header)).isZero();
+        }
+    }
+
+    @Test
+    void aNewTicketOfTheSameJobSeesNoMore() throws IOException {
+        try (TestPool.Job job = pool.beginAt(guess, "a")) {
+            job.send(guess.below());
+            assertThat(job.commit(guess)).isEmpty();
+        }
+        TestFrames.Piece next = TestFrames.ofAnother(2, 1);
+        pool.settle();
+        try (TestPool.Job job = pool.begin(next, List.of())) {
+            assertThat(knows(job, header)).isFalse();
+        }
+    }
 }

@@ -31,6 +31,7 @@ import io.holdfast.agent.wire.ContextCheck;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.gc.EndedJobs;
 import io.holdfast.standard.Endpoint;
@@ -274,5 +275,25 @@ final class SimMember implements PoolRecord, PoolSeat {
     @Override
     public Set<ChunkId> spare() {
         return Set.of();
+    }
+
+    @Override
+    public boolean isRead() {
+        return true;
+    }
+
+    @Override
+    public Word wordOn(PieceHeader piece) {
+        return Word.VOUCHED;
+    }
+
+    @Override
+    public boolean isRevoked(PieceHeader piece) {
+        return false;
+    }
+
+    @Override
+    public Map<ChunkId, UUID> givenUp() {
+        return Map.of();
     }
 }

@@ -60,7 +60,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -106,6 +108,12 @@ final class TestPool implements AutoCloseable {
     /** Those of the expired that the other site keeps. */
     final Set<ChunkId> spare = ConcurrentHashMap.newKeySet();
 
+    /** The pieces whose jobs the record has forgotten, and that no catalog lists. */
+    final Set<ChunkId> nobodys = ConcurrentHashMap.newKeySet();
+
+    final Set<UUID> revoked = ConcurrentHashMap.newKeySet();
+    final Map<ChunkId, UUID> givenUp = new ConcurrentHashMap<>();
+
     /** As the leader has it. */
     volatile PoolResource record;
 
@@ -134,6 +142,9 @@ final class TestPool implements AutoCloseable {
 
         /** What its node's record says while that is behind. */
         volatile PoolResource stale;
+
+        /** Its node has read nothing of the record yet. */
+        volatile boolean booting;
 
         /** Told before a session reads a frame. */
         volatile Consumer<ChunkId> reads = _ -> {};
@@ -246,6 +257,7 @@ final class TestPool implements AutoCloseable {
         @Override
         public Optional<PoolResource> pool() {
             return Optional.ofNullable(stale == null ? record : stale)
+                    .filter(_ -> !booting)
                     .filter(pool ->
                             pool.member(node).isPresent()
                                     || pool.storage().equals(address().endpoint()));
@@ -286,6 +298,26 @@ final class TestPool implements AutoCloseable {
             return Set.copyOf(spare);
         }
 
+        @Override
+        public boolean isRead() {
+            return !booting;
+        }
+
+        @Override
+        public Word wordOn(PieceHeader piece) {
+            return nobodys.contains(piece.id()) ? Word.NOBODYS : Word.VOUCHED;
+        }
+
+        @Override
+        public boolean isRevoked(PieceHeader piece) {
+            return revoked.contains(piece.record().client());
+        }
+
+        @Override
+        public Map<ChunkId, UUID> givenUp() {
+            return Map.copyOf(givenUp);
+        }
+
         /** Changes the last byte of a frame on the disk, and lets the store notice. */
         void rot(byte[] frame) throws IOException {
             String sought = new String(frame, StandardCharsets.ISO_8859_1);
@@ -307,7 +339,9 @@ final class TestPool implements AutoCloseable {
 
         /** A mark and a sweep, with no grace, and whatever its node would pin. @return what the mark has said */
         GcEffect collect() throws IOException {
-            long now = System.currentTimeMillis() * 1_000;
+            // Not in milliseconds: a second mark within the same one would lie before the end of
+            // the first.
+            long now = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
             GcEffect marked =
                     store.mark(
                                     new GcEvent.Order(ONE, now, now, 0),

@@ -10,6 +10,8 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -114,7 +116,7 @@ public final class TestFrames {
                                         "files/full",
                                         "ann",
                                         "127.10.11.44:6543?WRITE:IP:127.10.11.45?/mtree/backup/x",
-                                        1_700_000_000_000_000L,
+                                        ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()),
                                         Long.MAX_VALUE,
                                         123L,
                                         "main",

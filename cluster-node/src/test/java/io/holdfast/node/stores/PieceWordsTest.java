@@ -1,0 +1,35 @@
+package io.holdfast.node.stores;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.catalog.CatalogPiece;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.node.record.Catalogs;
+import io.holdfast.node.record.TestCluster;
+import io.holdfast.replication.pool.PoolRecord.Word;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Endpoint;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class PieceWordsTest {
+    @Test
+    void aPieceIsNobodysOnlyWhenAllCatalogsAnswerAndNoneHasItsFrame() {
+        TestCluster cluster = TestCluster.create();
+        JobRecord job = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
+        ChunkId reported = job.pieceHeader().orElseThrow();
+        ChunkId other = TestCluster.chunkId(77);
+        List<CatalogPiece> rows = List.of(PIECE);
+        Map<Endpoint, RemoteException> silent =
+                Map.of(Endpoint.of("c2", 1), new RemoteException.Unavailable("down", null));
+
+        assertThat(PieceWords.of(new Catalogs<>(rows, silent, 2), reported))
+                .isEqualTo(Word.VOUCHED);
+        assertThat(PieceWords.of(new Catalogs<>(rows, Map.of(), 2), other)).isEqualTo(Word.NOBODYS);
+        assertThat(PieceWords.of(new Catalogs<>(rows, silent, 2), other)).isEqualTo(Word.UNKNOWN);
+        assertThat(PieceWords.of(new Catalogs<>(List.of(), Map.of(), 0), other))
+                .isEqualTo(Word.UNKNOWN);
+    }
+}

@@ -1,0 +1,140 @@
+package io.holdfast.replication.pool;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.standard.PoolResource;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The pieces of which one pass could not get a member's share, and what they hold up. None holds up deletion: the member does not
+ * say that it has its share, so everybody keeps all that they have of it. For one thread.
+ */
+final class Arrears {
+    private static final String KEPT =
+            ": the rest of its disk and index is kept for other clients. Make room";
+
+    private enum Kind {
+        LOST(
+                true,
+                "lacks chunks of %s, that neither the others nor the other site give. If they are lost for good, end such pieces: holdfast expire --help"),
+        NO_ROOM(
+                true,
+                "has no room for its share of %s"
+                        + KEPT
+                        + "; or revoke the client, and end such pieces: holdfast expire --help"),
+        NOBODYS(
+                false,
+                "lacks chunks of %s, which no catalog lists. Nothing waits for it. To end it: holdfast expire --client %s"),
+        ENDED(false, "has not all of its share of %s, which is about to end. Nothing waits for it"),
+        REVOKED(
+                false,
+                "has no room for its share of %s, who is revoked"
+                        + KEPT
+                        + ", or end such pieces: holdfast expire --help");
+
+        /** Whether a backup that somebody counts on may not be whole. */
+        final boolean hurts;
+
+        final String sentence;
+
+        Kind(boolean hurts, String sentence) {
+            this.hurts = hurts;
+            this.sentence = sentence;
+        }
+    }
+
+    /**
+     * What came of a pass, for people; each sentence goes on from the member's name.
+     *
+     * @param damage of backups that may not be whole
+     * @param notes of pieces that nobody counts on
+     * @param barsChange whether a change of the pool must wait
+     */
+    record Told(List<String> damage, List<String> notes, boolean barsChange) {
+        static final Told NONE = new Told(List.of(), List.of(), false);
+    }
+
+    private final String self;
+    private final PoolRecord record;
+    private final PoolResource pool;
+    private final Set<ChunkId> givenUp;
+    private final Set<ChunkId> noted = new HashSet<>();
+    private final Map<Kind, PieceHeader> first = new EnumMap<>(Kind.class);
+    private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
+
+    Arrears(String self, PoolRecord record, PoolResource pool) {
+        this.self = self;
+        this.record = record;
+        this.pool = pool;
+        this.givenUp = record.givenUp().keySet();
+    }
+
+    /** Whether somebody may count on a piece. */
+    boolean counts(PieceHeader piece) {
+        return !givenUp.contains(piece.id()) && record.wordOn(piece) != PoolRecord.Word.NOBODYS;
+    }
+
+    /** Nobody has given some of its frames. */
+    void lacks(PieceHeader piece) {
+        note(piece, counts(piece) ? Kind.LOST : Kind.NOBODYS);
+    }
+
+    /** Its client has no room here. */
+    void putOff(PieceHeader piece) {
+        note(piece, record.isRevoked(piece) ? Kind.REVOKED : Kind.NO_ROOM);
+    }
+
+    private void note(PieceHeader piece, Kind why) {
+        Kind kind = givenUp.contains(piece.id()) ? Kind.ENDED : why;
+        if (noted.add(piece.id())) {
+            first.putIfAbsent(kind, piece);
+            counts.merge(kind, 1, Integer::sum);
+        }
+    }
+
+    /** Whether it is no news that this member has not got a piece. */
+    boolean explains(ChunkId piece) {
+        return noted.contains(piece) || givenUp.contains(piece);
+    }
+
+    /**
+     * Who leaves may have the only chunks of a piece: one that was put off, or that lacks some while a member is silent. And who
+     * joins without room for a client is too small for its next backup.
+     *
+     * @param everybody whether all members have answered
+     */
+    Told told(boolean everybody) {
+        boolean parting = !pool.goal().members().containsAll(pool.members());
+        boolean bars =
+                has(Kind.LOST) && !everybody
+                        || has(Kind.NO_ROOM) && (parting || pool.isJoining(self))
+                        || has(Kind.REVOKED) && parting;
+        return new Told(sentences(true), sentences(false), bars && !pool.state().equals("steady"));
+    }
+
+    private boolean has(Kind kind) {
+        return first.containsKey(kind);
+    }
+
+    private List<String> sentences(boolean hurting) {
+        return first.entrySet().stream()
+                .filter(one -> one.getKey().hurts == hurting)
+                .map(one -> sentence(one.getKey(), one.getValue()))
+                .toList();
+    }
+
+    private String sentence(Kind kind, PieceHeader piece) {
+        int count = counts.getOrDefault(kind, 1);
+        String client = piece.record().clientName();
+        String which =
+                (count > 1 ? count + " pieces, first of piece " : "piece ")
+                        + piece.record().piece()
+                        + " of client "
+                        + client;
+        return kind.sentence.formatted(which, client);
+    }
+}
