@@ -184,10 +184,18 @@ public final class PoolClient implements Storage {
 
     @Override
     public CommitResult commitPiece(StorageSession session, byte[] frame) throws RemoteException {
-        return commit(pool(session), frame, false);
+        return commit(pool(session), frame, false, true);
     }
 
-    private CommitResult commit(PoolSession pool, byte[] frame, boolean proveOnly)
+    /**
+     * As {@link #commitPiece}, in a session that carries the frames of many clients. It fails where the member that is asked does
+     * not answer, and does not leave that one out: the piece's client may have made a proof that outlasts the call.
+     */
+    public CommitResult commitBeside(StorageSession session, byte[] frame) throws RemoteException {
+        return commit(pool(session), frame, false, false);
+    }
+
+    private CommitResult commit(PoolSession pool, byte[] frame, boolean proveOnly, boolean goesOn)
             throws RemoteException {
         ChunkId id = Frame.id(frame);
         while (true) {
@@ -202,6 +210,9 @@ public final class PoolClient implements Storage {
             try {
                 reply = member(first).commit(pool.at(first), request);
             } catch (RemoteException e) {
+                if (!goesOn) {
+                    throw e;
+                }
                 pool.leaveOut(first, e);
                 continue;
             }
@@ -255,7 +266,7 @@ public final class PoolClient implements Storage {
         }
         StorageSession session = replicate(operation);
         try {
-            return commit(pool(session), found.get().header().frame(), true).committed();
+            return commit(pool(session), found.get().header().frame(), true, true).committed();
         } finally {
             closeSession(session);
         }

@@ -1,5 +1,6 @@
 package io.holdfast.replication.ship;
 
+import com.google.common.collect.Lists;
 import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
@@ -82,7 +83,7 @@ final class FrameSender implements Overtaker.Line {
         this.overtaker = overtaker;
         this.room = room;
         this.connection = connection;
-        this.next = book.floor();
+        this.next = book.resume();
     }
 
     /** Where in the local log the next batch begins. */
@@ -95,10 +96,25 @@ final class FrameSender implements Overtaker.Line {
         return sent;
     }
 
-    /** Goes back to the oldest frame that could not be shipped, to try again from there. */
-    void rewind() {
-        next = book.floor();
+    /** Tries again the pieces that could not be shipped, and goes back to the oldest frame that was damaged. */
+    void retry() throws IOException {
         book.forgetUnshipped(id -> connection.skips(id) || isSwept(id));
+        next = book.resume();
+        for (List<ShipStatus.Unshipped> some :
+                Lists.partition(book.stuckPieces(next), OFFERED_AT_ONCE)) {
+            BitSet missing = missing(some.stream().map(ShipStatus.Unshipped::piece).toList());
+            for (int i = 0; i < some.size() && connection.goOn(); i++) {
+                var _ = overtaker.takeTurn(this);
+                piece(
+                        new ChunkStore.Tailed(
+                                some.get(i).piece(),
+                                FrameKind.PIECE,
+                                0,
+                                some.get(i).after(),
+                                Optional.empty()),
+                        missing.get(i));
+            }
+        }
     }
 
     /**

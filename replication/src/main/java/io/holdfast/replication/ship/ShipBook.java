@@ -15,11 +15,15 @@ import java.util.function.Predicate;
  *
  * <p>Two positions: {@link #position} is how far everything has been dealt with and acknowledged;
  * {@link #floor} is where a later run must begin again, because something before {@code position}
- * could not be shipped. Only the floor is kept on disk.
+ * could not be shipped. Only the floor is kept on disk. While this is remembered, a piece is tried again by itself
+ * ({@link #resume}): what is offered is no garbage at the peer, so one piece must not have the whole log behind it offered.
  */
 final class ShipBook {
     /** Problems that are listed; those beyond still hold the floor. */
     static final int MAX_LISTED = 1_000;
+
+    /** Unshipped pieces that are remembered; those beyond hold the floor. */
+    private static final int MAX_STUCK = 100_000;
 
     /** Committed pieces that are remembered, so that one offered again is not counted again. */
     static final int MAX_PIECES = 100_000;
@@ -92,8 +96,15 @@ final class ShipBook {
     }
 
     synchronized void stuck(LogPosition before, ShipStatus.Unshipped what) {
-        if (unshipped.size() < MAX_LISTED || unshipped.containsKey(what.piece())) {
-            unshipped.put(what.piece(), new Stuck(before, what));
+        Stuck was = unshipped.get(what.piece());
+        if (was != null || unshipped.size() < MAX_STUCK) {
+            ShipStatus.Unshipped kept =
+                    unshipped.size() < MAX_LISTED
+                            ? what
+                            : new ShipStatus.Unshipped(what.piece(), what.after(), List.of());
+            unshipped.put(
+                    what.piece(),
+                    new Stuck(was == null ? before : least(was.before(), before), kept));
         } else {
             unlisted = least(unlisted, before);
         }
@@ -132,16 +143,30 @@ final class ShipBook {
         return position;
     }
 
-    /** Where the next walk begins: not after the oldest problem. */
-    synchronized LogPosition floor() {
-        LogPosition floor = least(position, unlisted);
+    /** Where the next walk begins: not after the oldest damage. The {@link #stuckPieces} before it are tried one by one. */
+    synchronized LogPosition resume() {
+        LogPosition from = least(position, unlisted);
         for (Problem problem : damage.values()) {
-            floor = least(floor, problem.before());
+            from = least(from, problem.before());
         }
+        return from;
+    }
+
+    /** Where a walk begins that has not got this book: not after the oldest problem. */
+    synchronized LogPosition floor() {
+        LogPosition floor = resume();
         for (Stuck stuck : unshipped.values()) {
             floor = least(floor, stuck.before());
         }
         return floor;
+    }
+
+    /** The unshipped pieces that a walk from a position does not come to. */
+    synchronized List<ShipStatus.Unshipped> stuckPieces(LogPosition walkFrom) {
+        return unshipped.values().stream()
+                .filter(stuck -> stuck.before().compareTo(walkFrom) < 0)
+                .map(Stuck::unshipped)
+                .toList();
     }
 
     synchronized List<ShipStatus.Damage> damageList() {
@@ -152,7 +177,7 @@ final class ShipBook {
 
     synchronized List<ShipStatus.Unshipped> unshippedList() {
         List<ShipStatus.Unshipped> list = new ArrayList<>();
-        unshipped.values().forEach(stuck -> list.add(stuck.unshipped()));
+        unshipped.values().stream().limit(MAX_LISTED).forEach(stuck -> list.add(stuck.unshipped()));
         return list;
     }
 

@@ -160,7 +160,8 @@ public final class Shipper implements AutoCloseable {
                         options.retryDamage(),
                         () -> turns.getAsLong());
         this.room = new PeerRoom(options.retryDamage(), System::nanoTime);
-        this.slow = new SlowCommits(options.retryDamage().dividedBy(COMMITS_A_LOOK));
+        this.slow =
+                new SlowCommits(options.retryDamage().dividedBy(COMMITS_A_LOOK), System::nanoTime);
         this.client = peer;
         this.thread =
                 Thread.ofPlatform()
@@ -400,8 +401,8 @@ public final class Shipper implements AutoCloseable {
         contacted(session.storeIncarnation());
         book.reconnect();
         LogPosition end = local.durableEnd();
-        ChunkStore.Stretch lag = lag(book.floor(), end);
-        meter.begin(book.floor(), end, lag.frames(), lag.bytes());
+        ChunkStore.Stretch lag = lag(book.resume(), end);
+        meter.begin(book.resume(), end, lag.frames(), lag.bytes());
         try (StorageClient.PutStream put = client.put(session)) {
             Run run = new Run(session, put);
             run.loop();
@@ -507,11 +508,11 @@ public final class Shipper implements AutoCloseable {
         /** A single store remembers what it has proven. */
         @Override
         public Optional<List<ChunkId>> commit(byte[] frame) throws IOException {
-            return client instanceof PoolClient
+            return client instanceof PoolClient pool
                     ? slow.commit(
                             PieceHeader.parse(frame),
                             session,
-                            () -> client.commitPiece(session, frame).missing())
+                            () -> pool.commitBeside(session, frame).missing())
                     : Optional.of(client.commitPiece(session, frame).missing());
         }
 
@@ -528,6 +529,7 @@ public final class Shipper implements AutoCloseable {
         void loop() throws IOException {
             long before = 0;
             boolean waited = false;
+            sender.retry();
             while (goOn() && System.nanoTime() - openedAt < options.sessionAge().toNanos()) {
                 List<ChunkStore.Tailed> batch = local.tail(sender.next(), options.batchFrames());
                 if (batch.isEmpty()) {
@@ -625,7 +627,7 @@ public final class Shipper implements AutoCloseable {
                 retryMillis =
                         Math.min(retryMillis * 2, options.retryDamage().toMillis() * RETRY_GROWTH);
                 retryAt = now + Duration.ofMillis(retryMillis).toNanos();
-                sender.rewind();
+                sender.retry();
                 return;
             }
             problemsBefore = problems;

@@ -19,12 +19,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the log from waiting for a long proof. A pool walks the whole manifest for each commit, and a client makes that as large
  * as it likes. So a commit that takes long goes on beside the log, and until it has ended no other one of that client begins.
+ * Nor may many that end just in time hold the log: in the long run it waits for one client for a quarter of its time.
  *
  * <p>Only the shipper's thread comes here.
  */
@@ -36,17 +38,25 @@ final class SlowCommits {
 
     private static final int MOST_ANSWERS = 32;
 
+    private static final int SHARE = 4;
+
     private record Slow(
             ChunkId piece, StorageSession session, CompletableFuture<List<ChunkId>> lacks) {}
 
     private final Duration patience;
+    private final LongSupplier nanos;
+
+    /** By client, when the time that the log has waited for it is made up for. */
+    private final Map<UUID, Long> evenAt = new HashMap<>();
+
     private final Map<UUID, Slow> byClient = new HashMap<>();
 
     /** What the peer lacked of pieces, until they are tried again. That it has one, it says itself. */
     private final SequencedMap<ChunkId, List<ChunkId>> answers = new LinkedHashMap<>();
 
     /** @param patience how long the log waits for a commit */
-    SlowCommits(Duration patience) {
+    SlowCommits(Duration patience, LongSupplier nanos) {
+        this.nanos = nanos;
         this.patience = patience;
     }
 
@@ -61,7 +71,13 @@ final class SlowCommits {
         byClient.values().removeIf(this::takeAnswer);
         List<ChunkId> answered = answers.remove(piece.id());
         UUID client = piece.record().client();
-        if (answered != null || byClient.containsKey(client) || byClient.size() >= MOST_SLOW) {
+        long began = nanos.getAsLong();
+        evenAt.values().removeIf(at -> at - began <= 0);
+        long even = evenAt.getOrDefault(client, began);
+        if (answered != null
+                || even - began > SHARE * patience.toNanos()
+                || byClient.containsKey(client)
+                || byClient.size() >= MOST_SLOW) {
             return Optional.ofNullable(answered);
         }
         CompletableFuture<List<ChunkId>> lacks = new CompletableFuture<>();
@@ -86,6 +102,8 @@ final class SlowCommits {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("while a piece was committed");
+        } finally {
+            evenAt.put(client, even + SHARE * (nanos.getAsLong() - began));
         }
     }
 

@@ -10,6 +10,9 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall;
 import io.grpc.MethodDescriptor;
 import io.holdfast.agent.proto.v1.CommitPieceRequest;
+import io.holdfast.agent.proto.v1.HaveRequest;
+import io.holdfast.agent.proto.v1.OpenSessionRequest;
+import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.memory.MemoryChunkStore;
@@ -43,6 +46,8 @@ class PoolShippingTest implements ClientInterceptor {
     private final MemoryChunkStore local = new MemoryChunkStore(UUID.randomUUID());
     private final Set<ChunkId> thiefs = ConcurrentHashMap.newKeySet();
     private final AtomicInteger begun = new AtomicInteger();
+    private final AtomicInteger opened = new AtomicInteger();
+    private final Set<ChunkId> offered = ConcurrentHashMap.newKeySet();
     private final CountDownLatch proven = new CountDownLatch(1);
 
     @Override
@@ -56,6 +61,11 @@ class PoolShippingTest implements ClientInterceptor {
                         && thiefs.contains(Frame.id(commit.getFrame().toByteArray()))) {
                     begun.incrementAndGet();
                     Uninterruptibles.awaitUninterruptibly(proven);
+                }
+                if (message instanceof OpenSessionRequest) {
+                    opened.incrementAndGet();
+                } else if (message instanceof HaveRequest have) {
+                    offered.addAll(Wire.chunkIds(have.getIds(), Integer.MAX_VALUE));
                 }
                 super.sendMessage(message);
             }
@@ -75,6 +85,11 @@ class PoolShippingTest implements ClientInterceptor {
         while (!condition.getAsBoolean()) {
             Thread.sleep(SOON);
         }
+    }
+
+    private void awaitSessions(int more) throws InterruptedException {
+        int until = opened.get() + 2 * more; // one at each member
+        await(() -> opened.get() >= until);
     }
 
     @Test
@@ -115,6 +130,13 @@ class PoolShippingTest implements ClientInterceptor {
                 assertThat(shipper.status().unshipped())
                         .extracting(piece -> piece.piece())
                         .containsAll(thiefs);
+
+                // What is offered again with each session, the other site never sweeps.
+                await(() -> shipper.status().lagFrames() == 0);
+                awaitSessions(1);
+                offered.clear();
+                awaitSessions(2);
+                assertThat(offered).isNotEmpty().isSubsetOf(thiefs);
 
                 proven.countDown();
                 await(() -> thiefs.stream().allMatch(pool.at("b").store::holds));
