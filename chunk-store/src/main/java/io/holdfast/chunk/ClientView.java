@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +60,9 @@ public final class ClientView {
         @Override
         default List<ChunkId> children(ChunkId node) throws IOException {
             byte[] frame = read(node);
-            return Frame.parse(frame, 0, frame.length).children();
+            List<ChunkId> children = Frame.parse(frame, 0, frame.length).children();
+            Waiting.before(children.size());
+            return children;
         }
 
         /** Says that these will be read next: a store that has to fetch them does so with one question. */
@@ -138,8 +142,9 @@ public final class ClientView {
      *
      * @param pieces which of them it may add
      * @param chunks which of those below them count as held, if they are
+     * @param reading held while a read is checked, which may walk all the pieces; one for all sessions of a client
      */
-    public record InPool(Predicate<PieceHeader> pieces, Predicate<ChunkId> chunks) {}
+    public record InPool(Predicate<PieceHeader> pieces, Predicate<ChunkId> chunks, Lock reading) {}
 
     private static final int[] NONE = {};
 
@@ -179,7 +184,7 @@ public final class ClientView {
      */
     public ClientView(Frames frames, List<ChunkId> pieces, Optional<InPool> pool) {
         this.pooled = pool.isPresent();
-        this.pool = pool.orElse(new InPool(_ -> true, _ -> true));
+        this.pool = pool.orElse(new InPool(_ -> true, _ -> true, new ReentrantLock()));
         this.frames = frames;
         this.generation = frames.generation();
         this.provenAt = generation;
@@ -410,16 +415,7 @@ public final class ClientView {
 
     private byte[] read(ChunkId id, boolean content) throws IOException {
         int place = frames.place(id);
-        boolean reached;
-        synchronized (this) {
-            reached = isReached(id, place, content);
-            // A member does not say whether it has a chunk that is not its own, nor fetch it.
-            boolean hidden =
-                    pooled && !content && (place < 0 || frames.kind(place) == FrameKind.DATA);
-            if (hidden || !reached && !knows(place)) {
-                throw new StoreException.Missing("Chunk " + id + " is not in this store");
-            }
-        }
+        boolean reached = inTurn(() -> requireReadable(id, place, content));
         if (!content && place >= 0 && frames.kind(place) == FrameKind.DATA) {
             throw new StoreException.Missing(
                     "Chunk " + id + " is content, which only a restore reads");
@@ -429,13 +425,44 @@ public final class ClientView {
         List<ChunkId> children = Frame.parse(frame, 0, frame.length).children();
         // What was only sent may name anything: its children are no more known than before.
         if (reached && (content || !pooled) && !children.isEmpty()) {
-            synchronized (this) {
-                if (!pooled || !isWalked(place)) {
-                    children.forEach(this::mayRead);
-                }
-            }
+            var _ = inTurn(() -> mayReadBelow(place, children));
         }
         return frame;
+    }
+
+    private interface Check {
+        boolean run() throws IOException;
+    }
+
+    private boolean inTurn(Check check) throws IOException {
+        pool.reading().lock();
+        try {
+            synchronized (this) {
+                return check.run();
+            }
+        } finally {
+            pool.reading().unlock();
+        }
+    }
+
+    /** @return whether a piece reaches it; else it was only sent */
+    private boolean requireReadable(ChunkId id, int place, boolean content) throws IOException {
+        boolean reached = isReached(id, place, content);
+        // A member does not say whether it has a chunk that is not its own, nor fetch it.
+        boolean hidden = pooled && !content && (place < 0 || frames.kind(place) == FrameKind.DATA);
+        if (hidden || !reached && !knows(place)) {
+            throw new StoreException.Missing("Chunk " + id + " is not in this store");
+        }
+        return reached;
+    }
+
+    /** @return whether that is news */
+    private boolean mayReadBelow(int place, List<ChunkId> children) throws IOException {
+        boolean news = !pooled || !isWalked(place);
+        if (news) {
+            children.forEach(this::mayRead);
+        }
+        return news;
     }
 
     /** Not so a node that this member lacked then: what that names is known only once somebody else has given it. */
@@ -472,13 +499,11 @@ public final class ClientView {
             return;
         }
         List<ChunkId> lacking = new ArrayList<>();
-        synchronized (this) {
-            for (ChunkId id : ids) {
-                if (frames.find(id) < 0
-                        && !pieces.contains(id)
-                        && isReached(id, frames.place(id), true)) {
-                    lacking.add(id);
-                }
+        for (ChunkId id : ids) {
+            if (frames.find(id) < 0
+                    && inTurn(
+                            () -> !pieces.contains(id) && isReached(id, frames.place(id), true))) {
+                lacking.add(id);
             }
         }
         frames.ahead(lacking);

@@ -11,20 +11,19 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.UUID;
 import java.util.WeakHashMap;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.Semaphore;
 import java.util.stream.LongStream;
 
 /**
  * Frames that a walk has seen named, and has not found in the store: eight bytes for each, of a hash that no client can foresee. Beyond
  * {@value #MOST} it knows no more. Not thread-safe.
  *
- * <p>A client chooses its manifest, and how many sessions read it. So a process finds them for one session at a time, and first
+ * <p>A client chooses its manifest, and how many sessions read it. So a process finds them for two sessions at a time (a client has one turn, so it takes one of them), and first
  * forgets the largest of the others until half as many are left. Who needs those again finds them anew.
  */
 final class NamedElsewhere {
     private static final int MOST = 8 << 20;
-    private static final Lock FINDING = new ReentrantLock(true);
+    private static final Semaphore FINDING = new Semaphore(2, true);
     private static final Map<NamedElsewhere, long[]> KEPT = new WeakHashMap<>();
 
     private final MessageDigest sha256 = Frame.sha256();
@@ -51,7 +50,7 @@ final class NamedElsewhere {
                 return kept;
             }
         }
-        FINDING.lock();
+        FINDING.acquireUninterruptibly();
         try {
             makeRoom();
             long[] hashes = find();
@@ -60,7 +59,7 @@ final class NamedElsewhere {
             }
             return hashes;
         } finally {
-            FINDING.unlock();
+            FINDING.release();
         }
     }
 

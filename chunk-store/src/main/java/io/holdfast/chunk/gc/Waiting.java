@@ -17,6 +17,14 @@ public final class Waiting {
         frames.add(frame);
     }
 
+    /** Told before the children of a node are looked up: a wide one is as much work as many steps. */
+    @SuppressWarnings("ThreadPriorityCheck") // as in next
+    public static void before(int children) {
+        if (children > TURN) {
+            Thread.yield();
+        }
+    }
+
     /** Whether none waits. */
     public boolean isEmpty() {
         return frames.isEmpty();

@@ -1,6 +1,5 @@
 package io.holdfast.agent.storage;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -9,7 +8,6 @@ import io.holdfast.agent.proto.v1.CommitPieceReply;
 import io.holdfast.agent.proto.v1.CommitPieceRequest;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
-import io.holdfast.agent.proto.v1.PieceFields;
 import io.holdfast.agent.proto.v1.ProveShareReply;
 import io.holdfast.agent.proto.v1.ProveShareRequest;
 import io.holdfast.agent.proto.v1.TicketBody;
@@ -18,13 +16,9 @@ import io.holdfast.agent.wire.ContextCheck;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.Frame;
-import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Pooling;
 import io.holdfast.chunk.ShareProof;
-import io.holdfast.chunk.StoreException;
-import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.PoolMap;
 import java.io.IOException;
 import java.util.BitSet;
@@ -33,21 +27,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** How a storage takes a piece: alone, or with the other members of its pool ({@link PoolCommit}). Thread-safe. */
 final class Commits {
-    /** Free fields that an agent adds to those that were ordered. */
-    private static final Set<String> ADDED = Set.of("job", "files", "root");
-
-    /** Of a PIECE frame: what its agent adds to what was ordered, keys and counts. */
-    private static final int MAX_ADDED_BYTES = 8192;
-
     /** Pieces that one question has a member walk. An agent names its last part, and the last backups of its sources. */
     private static final int MOST_WALKED = 8;
 
@@ -55,10 +40,10 @@ final class Commits {
     private final Supplier<Pooling> pooling;
     private final ContextCheck check;
     private final Sessions sessions;
-    private final Alarms alarms;
+    private final OrderedPieces orders;
     private final LongSupplier nanoClock;
-    private final Map<PeerIdentity, Lock> turns = new ConcurrentHashMap<>();
-    private final Map<PeerIdentity, Lock> asking = new ConcurrentHashMap<>();
+    private final Turns turns = new Turns();
+    private final Turns asking = new Turns();
     private final Proofs proofs = new Proofs();
     private volatile PoolSeat seat = PoolSeat.NONE;
 
@@ -74,7 +59,7 @@ final class Commits {
         this.pooling = pooling;
         this.check = check;
         this.sessions = sessions;
-        this.alarms = alarms;
+        this.orders = new OrderedPieces(alarms);
         this.nanoClock = nanoClock;
     }
 
@@ -180,7 +165,7 @@ final class Commits {
                         request.getSession(), PeerIdentity.current(), StorageService.WRITING)) {
             Sessions.Session session = use.session();
             session.commit(nanoClock.getAsLong());
-            PieceHeader piece = requireFitting(request.getFrame(), session);
+            PieceHeader piece = orders.requireFitting(request.getFrame(), session);
             if (!session.ticket.getPool().isEmpty()) {
                 PoolCommit commit =
                         new PoolCommit(
@@ -190,10 +175,8 @@ final class Commits {
                                 request,
                                 asked -> answer(asked, session, piece));
                 // Each holds the answers of all members while it waits for the slowest.
-                Question<CommitPieceReply> run = _ -> commit.run();
-                return request.getProveOnly()
-                        ? oneAtATime(asking, session, run)
-                        : proofs.alone(piece.id(), () -> oneAtATime(asking, session, run));
+                StorageService.Call<CommitPieceReply> run = () -> asking.take(session, commit::run);
+                return request.getProveOnly() ? run.answer() : proofs.alone(piece.id(), run);
             }
             if (request.getProveOnly()) {
                 throw Errors.refused(
@@ -240,7 +223,7 @@ final class Commits {
                 throw Errors.refused(
                         "The sessions of one commit have different maps", "Correct the sender");
             }
-            return answer(request, session, requireFitting(request.getFrame(), session));
+            return answer(request, session, orders.requireFitting(request.getFrame(), session));
         }
     }
 
@@ -273,104 +256,12 @@ final class Commits {
                 .build();
     }
 
-    private PieceHeader requireFitting(ByteString frame, Sessions.Session session) {
-        boolean backup = session.purpose == Purpose.BACKUP;
-        if (backup) {
-            requireSmall(frame.size(), session.ticket.getFields());
-        }
-        PieceHeader piece = requirePiece(frame.toByteArray());
-        if (backup) {
-            requireOrdered(piece, session);
-        }
-        return piece;
-    }
-
     interface Question<B> {
         B ask(SessionStore store) throws IOException;
     }
 
     /** What may read millions of nodes: of one client there is one such question at a time. */
     <B> B inTurn(Sessions.Session session, Question<B> question) throws IOException {
-        return oneAtATime(turns, session, question);
-    }
-
-    private static <B> B oneAtATime(
-            Map<PeerIdentity, Lock> turns, Sessions.Session session, Question<B> question)
-            throws IOException {
-        if (!session.peer.role().equals(PeerIdentity.AGENT)) {
-            return question.ask(session.store);
-        }
-        Lock turn = turns.computeIfAbsent(session.peer, _ -> new ReentrantLock());
-        turn.lock();
-        try {
-            return question.ask(session.store);
-        } finally {
-            turn.unlock();
-        }
-    }
-
-    /** Before anything is parsed: a header says what was ordered, and little more. */
-    private static void requireSmall(int bytes, PieceFields ordered) {
-        int most = 2 * ordered.getSerializedSize() + MAX_ADDED_BYTES;
-        if (bytes > most) {
-            throw Errors.refused(
-                    "The frame to commit has "
-                            + bytes
-                            + " bytes; a PIECE of this job has at most "
-                            + most,
-                    "Correct the sender");
-        }
-    }
-
-    /** Nobody commits in another's name: a piece says of itself what its ticket says. */
-    private void requireOrdered(PieceHeader piece, Sessions.Session session) {
-        TicketBody ticket = session.ticket;
-        PieceFields fields = ticket.getFields();
-        CatalogRecord record = piece.record();
-        boolean ordered =
-                ticket.getPiece().equals(Wire.bytes(record.piece()))
-                        && ticket.getJob().equals(Wire.bytes(piece.job()))
-                        && ticket.getDomain().equals(Wire.bytes(piece.domain()))
-                        && fields.getClient().equals(Wire.bytes(record.client()))
-                        && fields.getClientName().equals(record.clientName())
-                        && fields.getDataPiece().equals(record.dataPiece())
-                        && fields.getType().equals(record.type())
-                        && fields.getOwner().equals(record.owner())
-                        && fields.getLocation().equals(record.location())
-                        && fields.getBackupTimeMicros() == record.backupTimeMicros()
-                        && fields.getExpiryMicros() == record.expiryMicros()
-                        && fields.getOriginCatalog().equals(record.originCatalog())
-                        && isOrdered(record.optional(), fields.getOptionalMap());
-        if (!ordered) {
-            String message =
-                    "Refused piece "
-                            + record.piece()
-                            + " of client "
-                            + record.clientName()
-                            + " from "
-                            + session.peer
-                            + ": its ticket is for another piece";
-            alarms.raise(session.peer.uri(), Alarms.TICKET, message);
-            throw Errors.refused(message, "Commit the piece as it was ordered");
-        }
-    }
-
-    /** Beside what was ordered there may be what only the agent knows. A lock, for one, is not its to set. */
-    private static boolean isOrdered(Map<String, String> optional, Map<String, String> ordered) {
-        return optional.entrySet().containsAll(ordered.entrySet())
-                && optional.keySet().stream()
-                        .allMatch(key -> ordered.containsKey(key) || ADDED.contains(key));
-    }
-
-    private static PieceHeader requirePiece(byte[] frame) {
-        try {
-            if (Frame.parse(frame, 0, frame.length).kind() == FrameKind.PIECE) {
-                return PieceHeader.parse(frame);
-            }
-        } catch (StoreException.Corrupt | IllegalArgumentException e) {
-            throw Errors.refused(
-                    "The frame to commit was refused: " + e.getMessage(), "Send a PIECE frame");
-        }
-        throw Errors.refused("The frame to commit is no PIECE", "Send other frames by Put");
+        return turns.take(session, () -> question.ask(session.store));
     }
 }

@@ -123,6 +123,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private final Slots readStreams;
     private final Slots calls;
     private final Commits commits;
+    private final Turns reading = new Turns();
     private final BufferPool buffers;
     private final ScheduledExecutorService sweeper;
 
@@ -496,7 +497,11 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                             pieces,
                             !ticket.getNamesOnly(),
                             pooled
-                                    ? Optional.of(new ClientView.InPool(_ -> true, _ -> true))
+                                    ? Optional.of(
+                                            new ClientView.InPool(
+                                                    _ -> true,
+                                                    _ -> true,
+                                                    reading.of(ticket.getAgent())))
                                     : Optional.empty());
             default -> {
                 // Not the ticket's own time: a client gets a new ticket whenever it hangs up.
@@ -516,10 +521,11 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     }
 
     /** Whatever the clocks say, a backup does not see its own job's piece come to a member that it has left out. */
-    private static ClientView.InPool inPool(TicketBody ticket, Pooling.Sight sight) {
+    private ClientView.InPool inPool(TicketBody ticket, Pooling.Sight sight) {
         return new ClientView.InPool(
                 piece -> piece.part() || !ticket.getJob().equals(Wire.bytes(piece.job())),
-                sight.chunks());
+                sight.chunks(),
+                reading.of(ticket.getAgent()));
     }
 
     private OpenSessionReply open(OpenSessionRequest request) {

@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -274,6 +276,41 @@ class PoolThiefTest {
         pool.settle();
         try (TestPool.Job job = pool.begin(next, List.of())) {
             assertThat(knows(job, header)).isFalse();
+        }
+    }
+
+    @Test
+    void readsOfOneClientWalkOneAtATimeAndHoldUpNoOther() throws Exception {
+        TestFrames.Piece victims = TestFrames.piece(2, 30, 20);
+        pool.backUp(guess);
+        pool.backUp(victims);
+        pool.ship(victims);
+        pool.at("b").kill();
+        pool.at("c").kill();
+        AtomicInteger reads = new AtomicInteger();
+        CompletableFuture<Void> held = new CompletableFuture<>();
+        CompletableFuture<Void> goOn = new CompletableFuture<>();
+        pool.at("a").reads =
+                id -> {
+                    // The first is the view's walk, the second the search for what lies elsewhere.
+                    if (id.equals(node) && reads.incrementAndGet() == 2) {
+                        held.complete(null);
+                        goOn.join();
+                    }
+                };
+        ChunkId unknown = Frame.id(TestFrames.data(77, 1));
+        try (TestPool.Job one = pool.reading(guess);
+                TestPool.Job two = pool.reading(guess);
+                ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            try {
+                var _ = threads.submit(() -> one.pool().read(one.session(), unknown));
+                held.join();
+                var _ = threads.submit(() -> two.pool().read(two.session(), unknown));
+                pool.restores(victims);
+                assertThat(reads).hasValue(2);
+            } finally {
+                goOn.complete(null);
+            }
         }
     }
 }
