@@ -21,7 +21,11 @@ class PieceWordsTest {
         JobRecord job = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
         ChunkId reported = job.pieceHeader().orElseThrow();
         ChunkId other = TestCluster.chunkId(77);
-        List<CatalogPiece> rows = List.of(PIECE);
+        List<CatalogPiece> rows =
+                List.of(
+                        new CatalogPiece(
+                                new CatalogRow(job.row().orElseThrow(), reported),
+                                Optional.empty()));
         Map<Endpoint, RemoteException> silent =
                 Map.of(Endpoint.of("c2", 1), new RemoteException.Unavailable("down", null));
 

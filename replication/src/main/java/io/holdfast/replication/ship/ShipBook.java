@@ -161,10 +161,10 @@ final class ShipBook {
         return floor;
     }
 
-    /** The unshipped pieces that a walk from a position does not come to. */
+    /** The unshipped pieces that a walk from a position may not come to. */
     synchronized List<ShipStatus.Unshipped> stuckPieces(LogPosition walkFrom) {
         return unshipped.values().stream()
-                .filter(stuck -> stuck.before().compareTo(walkFrom) < 0)
+                .filter(stuck -> stuck.before().compareTo(walkFrom) <= 0)
                 .map(Stuck::unshipped)
                 .toList();
     }

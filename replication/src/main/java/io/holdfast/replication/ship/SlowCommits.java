@@ -2,6 +2,7 @@ package io.holdfast.replication.ship;
 
 import io.grpc.Context;
 import io.holdfast.agent.storage.StorageSession;
+import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
 import java.io.IOException;
@@ -96,6 +97,11 @@ final class SlowCommits {
             byClient.put(client, new Slow(piece.id(), session, lacks));
             return Optional.empty();
         } catch (ExecutionException e) {
+            if (e.getCause() instanceof RemoteException.Unavailable busy && busy.fromServer()) {
+                return Optional
+                        .empty(); // as a rule it proves the same piece for another member of this
+                // site
+            }
             throw e.getCause() instanceof IOException failure
                     ? failure
                     : new IOException(String.valueOf(e.getCause()), e);

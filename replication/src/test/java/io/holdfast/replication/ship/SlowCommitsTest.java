@@ -2,7 +2,10 @@ package io.holdfast.replication.ship;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.storage.StorageSession;
+import io.holdfast.agent.wire.Errors;
+import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.chunk.PieceHeader;
 import java.io.IOException;
 import java.time.Duration;
@@ -39,5 +42,24 @@ class SlowCommitsTest {
 
         now.addAndGet(PATIENCE.multipliedBy(2).toNanos());
         assertThat(commitsJustInTime(TestFrames.ofAnother(31, 1))).isTrue();
+    }
+
+    @Test
+    void theLogGoesOnWhileThePeerProvesThePieceForSomebodyElse() throws IOException {
+        RemoteException busy =
+                Errors.of(
+                        Errors.status(
+                                ErrorDetail.Code.UNAVAILABLE,
+                                "still proving",
+                                "Ask again later",
+                                null));
+        assertThat(
+                        commits.commit(
+                                PieceHeader.parse(TestFrames.ofAnother(1, 1).header()),
+                                new StorageSession(UUID.randomUUID(), UUID.randomUUID()),
+                                () -> {
+                                    throw busy;
+                                }))
+                .isEmpty();
     }
 }
