@@ -117,11 +117,22 @@ record Danger(String what, List<String> harm, List<String> details, String reaso
     }
 
     private static Danger expiry(Requests.Expire request, List<PieceView> pieces) {
+        List<String> what = new ArrayList<>();
+        if (!pieces.isEmpty()) {
+            what.add(
+                    pieces.size()
+                            + (pieces.size() == 1 ? " backup of " : " backups of ")
+                            + Harm.some(
+                                    pieces.stream()
+                                            .map(PieceView::clientName)
+                                            .distinct()
+                                            .toList()));
+        }
+        if (request.unlistedOf() != null) {
+            what.add("all pieces of " + request.unlistedOf() + " that no catalog lists");
+        }
         return new Danger(
-                "expire "
-                        + pieces.size()
-                        + (pieces.size() == 1 ? " backup of " : " backups of ")
-                        + Harm.some(pieces.stream().map(PieceView::clientName).distinct().toList()),
+                "expire " + String.join(", and ", what),
                 List.of("Deleted at both sites, once the time to undelete is over."),
                 pieces.stream()
                         .map(p ->

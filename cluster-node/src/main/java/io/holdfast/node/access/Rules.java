@@ -218,7 +218,8 @@ final class Rules {
                 Requests.Expire.class,
                 (r, a) -> {
                     a.pieces().forEach(r::forPiece);
-                    return r.api().expire(a);
+                    return (a.unlistedOf() == null ? r.api() : r.forClient(a.unlistedOf()))
+                            .expire(a);
                 });
     }
 

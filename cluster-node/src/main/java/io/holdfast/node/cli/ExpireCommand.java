@@ -1,12 +1,15 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ExpiryView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Expires data pieces by name. */
@@ -17,34 +20,51 @@ import picocli.CommandLine.Parameters;
                     + " legal hold names one, or a lock keeps it.",
             "For a week (undeleteSeconds in node.yml) it can be taken back: holdfast undelete. Then"
                     + " they can be restored no more, and what they alone needed is deleted at each"
-                    + " site."
+                    + " site.",
+            "--client ends what a client has left in the stores and no catalog lists, once the record has forgotten its job. Where a catalog has lost rows, these are backups: rebuild it first."
         },
         footer = {
             "",
             "Example: holdfast expire 0192f3c4-5e6f-7a8b-9c0d-1e2f3a4b5c6d --reason 'wrong folder'"
         })
 final class ExpireCommand extends ApiCommand {
-    @Parameters(arity = "1..*", paramLabel = "PIECE", description = "See: holdfast pieces.")
+    @Parameters(arity = "0..*", paramLabel = "PIECE", description = "See: holdfast pieces.")
     private List<ShortId> typed = List.of();
+
+    @Option(
+            names = "--client",
+            paramLabel = "CLIENT",
+            description = "Also its pieces that no catalog lists, at most 1,000 at a time.")
+    private @Nullable String client;
 
     @Mixin private Confirmation confirmation = new Confirmation();
 
     @Override
     int run(ClusterClient cluster, Output output) {
+        if (typed.isEmpty() && client == null) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "Name a piece, or a client",
+                    "See: holdfast expire --help");
+        }
         List<UUID> pieces = typed.stream().map(id -> id.piece(cluster)).toList();
-        confirmation.require(
-                cluster.context().name(),
-                pieces.size()
-                        + (pieces.size() == 1 ? " data piece is" : " data pieces are")
-                        + " to expire.",
-                output);
+        String named = pieces.size() + (pieces.size() == 1 ? " data piece" : " data pieces");
+        String what =
+                client == null
+                        ? named + (pieces.size() == 1 ? " is" : " are")
+                        : (pieces.isEmpty() ? "All" : named + ", and all")
+                                + " pieces of client "
+                                + client
+                                + " that no catalog lists are";
+        confirmation.require(cluster.context().name(), what + " to expire.", output);
         Saved<List<ExpiryView>> saved =
                 cluster.write(api ->
                         api.expire(
                                 new Requests.Expire(
                                         pieces,
                                         cluster.context().operator(),
-                                        confirmation.reason())));
+                                        confirmation.reason(),
+                                        client)));
         Text.Table table = new Text.Table("PIECE", "EXPIRES", "BY", "REASON");
         for (ExpiryView one : saved.result()) {
             table.row(one.piece().toString(), Text.time(one.expired()), one.who(), one.reason());

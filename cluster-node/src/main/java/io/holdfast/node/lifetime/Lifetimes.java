@@ -3,6 +3,7 @@ package io.holdfast.node.lifetime;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.gc.SiteRetentionPlan;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.EndingView;
@@ -199,7 +200,7 @@ public final class Lifetimes {
     }
 
     /** By the leader's clock, epoch microseconds; each store counts for itself besides. */
-    private static long lockedUntil(CatalogRecord record) {
+    static long lockedUntil(CatalogRecord record) {
         Duration lock = PolicyResource.lock(record.optional());
         return lock.isZero() ? 0 : record.backupTimeMicros() + micros(lock);
     }
@@ -441,6 +442,22 @@ public final class Lifetimes {
             }
             pieces.add(expiring(row, why));
         }
+        String client = request.unlistedOf();
+        if (client != null) {
+            List<PieceHeader> found =
+                    UnlistedPieces.find(peers, lookup, lookup.client(client).id());
+            UnlistedPieces.toEnd(found, log.state(), nowMicros(), "unlisted, " + why).stream()
+                    .limit(Requests.MAX_EXPIRING - pieces.size())
+                    .forEach(pieces::add);
+        }
+        if (pieces.isEmpty()) {
+            throw new ApiException(
+                    ApiException.Kind.NOT_FOUND,
+                    "No store that answers has a piece of client "
+                            + client
+                            + " that no catalog lists, and that can be ended",
+                    "What a lock or a hold keeps, stays. What is ended already: holdfast undelete. Listed ones are ended by name: holdfast pieces");
+        }
         String who = who(request.operator());
         log.submit(
                 delay.isZero()
@@ -448,7 +465,8 @@ public final class Lifetimes {
                         : new Command.EndLater(
                                 pieces, Optional.empty(), nowMicros() + micros(delay), who, why));
         ClusterState now = log.state();
-        return request.pieces().stream()
+        return pieces.stream()
+                .map(Command.Expiring::piece)
                 .flatMap(id ->
                         now
                                 .ending(id)

@@ -54,6 +54,7 @@ final class Tombstones {
         Site active = lookup.state().epoch().site();
         for (Site site : List.of(active, active.peer())) {
             Set<UUID> there = java.util.Objects.requireNonNull(buried.get(site));
+            expiries.stream().filter(Expiry::isUnlisted).forEach(e -> there.add(e.piece()));
             List<Expiry> left =
                     expiries.stream()
                             .filter(Expiry::isEverywhere)

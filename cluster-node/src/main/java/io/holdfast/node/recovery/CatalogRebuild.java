@@ -25,6 +25,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -149,7 +150,9 @@ final class CatalogRebuild {
         if (backup && expiry.filter(Expiry::isEverywhere).isPresent()) {
             return true;
         }
-        if (!backup || !visitor.takes(found)) {
+        UUID unlisted = Expiry.ofUnlisted(found.row().header());
+        boolean ended = state.ending(unlisted).isPresent() || state.expiry(unlisted).isPresent();
+        if (!backup || ended || !visitor.takes(found)) {
             passedOver++;
             return false;
         }

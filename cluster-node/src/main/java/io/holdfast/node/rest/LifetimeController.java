@@ -44,7 +44,8 @@ class LifetimeController {
                 new Requests.Expire(
                         Calls.required("pieces", body.pieces()),
                         PeerFilter.caller(request).id(),
-                        text(body.reason()));
+                        text(body.reason()),
+                        body.unlistedOf());
         return Calls.as(request, () -> api.expire(complete));
     }
 

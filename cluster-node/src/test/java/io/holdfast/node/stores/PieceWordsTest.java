@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.catalog.CatalogPiece;
+import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.record.Catalogs;
 import io.holdfast.node.record.TestCluster;
@@ -12,6 +13,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Endpoint;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class PieceWordsTest {

@@ -298,15 +298,22 @@ public final class Requests {
      * @param pieces at most {@value #MAX_EXPIRING}
      * @param operator taken from the certificate
      * @param reason why, for the audit
+     * @param unlistedOf a client, of which the pieces that stores have and no catalog lists expire, too
      */
     public record Expire(
             @JsonSetter(nulls = Nulls.AS_EMPTY) List<UUID> pieces,
             @Nullable String operator,
-            @Nullable String reason) {
+            @Nullable String reason,
+            @Nullable String unlistedOf) {
+        /** Of listed pieces alone. */
+        public Expire(List<UUID> pieces, @Nullable String operator, @Nullable String reason) {
+            this(pieces, operator, reason, null);
+        }
+
         /** Copies the list and checks its length. */
         public Expire {
             pieces = List.copyOf(pieces);
-            if (pieces.isEmpty() || pieces.size() > MAX_EXPIRING) {
+            if (pieces.isEmpty() && unlistedOf == null || pieces.size() > MAX_EXPIRING) {
                 throw new ApiException(
                         ApiException.Kind.USAGE,
                         "An expiry of " + pieces.size() + " pieces; expected 1 to " + MAX_EXPIRING,

@@ -22,6 +22,7 @@ import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.FormatException;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
@@ -74,7 +75,7 @@ public final class MemberClient {
     }
 
     /** A PIECE frame that it can read. Pins nothing: else what has expired would stay there for as long as anybody lacks it. */
-    Optional<PieceHeader> piece(ChunkId id) throws RemoteException {
+    public Optional<PieceHeader> piece(ChunkId id) throws RemoteException {
         try {
             return storage().piece(id).map(StoredPiece::header);
         } catch (RemoteException.Refused e) {
@@ -83,6 +84,13 @@ public final class MemberClient {
             }
             return Optional.empty();
         }
+    }
+
+    /** All its PIECE frames; any storage tells them. */
+    public List<ChunkId> pieces() throws IOException {
+        List<ChunkId> all = new ArrayList<>();
+        var _ = pages(null, page -> all.addAll(page.pieces()));
+        return all;
     }
 
     /** How far it is. */

@@ -33,6 +33,16 @@ public record Expiry(
         requireStore(onlyAt);
     }
 
+    /** The name under which a PIECE frame that no catalog lists is ended: a job can commit many, all of one piece. */
+    public static UUID ofUnlisted(ChunkId header) {
+        return UUID.nameUUIDFromBytes(header.bytes());
+    }
+
+    /** Whether it is of such a frame, and so needs no tombstone. */
+    public boolean isUnlisted() {
+        return piece.equals(ofUnlisted(header));
+    }
+
     /** Whether no site keeps it any more. */
     public boolean isEverywhere() {
         return onlyAt.isEmpty();
