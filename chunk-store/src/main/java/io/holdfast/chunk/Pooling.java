@@ -58,6 +58,11 @@ public interface Pooling {
         return true;
     }
 
+    /** Whether this member has a PIECE frame, and has not got its share of it; a sound pool may have such pieces. */
+    default boolean lacksShareOf(ChunkId piece) {
+        return false;
+    }
+
     /** How a mark is to go. */
     sealed interface Marking {}
 

@@ -127,7 +127,9 @@ public final class StoreCollectors {
 
         /** Which of them it holds whole, as far as it knows: nothing while it knows of damage. */
         public BitSet proven() {
-            return status.orElseThrow().getSound() ? held() : new BitSet();
+            BitSet proven = status.orElseThrow().getSound() ? held() : new BitSet();
+            proven.andNot(Wire.bits(status.orElseThrow().getInPart()));
+            return proven;
         }
     }
 

@@ -968,6 +968,14 @@ class CommandTest {
     }
 
     @Test
+    void whatNoCatalogListsIsEndedByItsClient() throws IOException {
+        assertThat(asked("expire", "--client", "crit").code()).isEqualTo(ExitCode.USAGE);
+        assertThat(asked("expire", "--client", "crit", "--yes", "--reason", "stolen").code())
+                .isZero();
+        assertThat(LOCAL.asked).contains("expire [] of crit operator stolen as operator operator");
+    }
+
+    @Test
     void whatIsToEndIsListedAndTakenBack() throws IOException {
         String piece = FakeNodeApi.PIECE.toString();
         assertThat(asked("expire", piece, "--yes").out()).contains("holdfast undelete PIECE");

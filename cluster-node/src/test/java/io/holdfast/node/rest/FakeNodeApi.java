@@ -823,7 +823,13 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     @Override
     public Saved<List<ExpiryView>> expire(Requests.Expire request) {
         return save(
-                "expire " + request.pieces() + " " + request.operator() + " " + request.reason(),
+                "expire "
+                        + request.pieces()
+                        + (request.unlistedOf() == null ? "" : " of " + request.unlistedOf())
+                        + " "
+                        + request.operator()
+                        + " "
+                        + request.reason(),
                 List.of(new ExpiryView(PIECE, NOON, true, "operator", "expired by name")));
     }
 

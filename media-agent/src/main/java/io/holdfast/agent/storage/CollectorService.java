@@ -160,8 +160,10 @@ public final class CollectorService extends CollectorGrpc.CollectorImplBase
         CollectedStore.Collected collected = store.collected();
         GcState state = collected.state();
         BitSet held = new BitSet();
+        BitSet inPart = new BitSet();
         for (int i = 0; i < asked.size(); i++) {
             held.set(i, store.holds(asked.get(i)));
+            inPart.set(i, store.pooling().lacksShareOf(asked.get(i)));
         }
         Local here = local.apply(epoch);
         CollectorStatusReply.Builder reply =
@@ -171,6 +173,7 @@ public final class CollectorService extends CollectorGrpc.CollectorImplBase
                         .setGraceMillis(state.config().grace().toMillis())
                         .setSessions(state.sessions().size())
                         .setHeld(Wire.bytes(held, asked.size()))
+                        .setInPart(Wire.bytes(inPart, asked.size()))
                         .setRole(here.role())
                         .setJobs(Wire.uuids(sessions.jobs()))
                         .addAllPins(new TreeSet<>(here.pins()));

@@ -3,6 +3,7 @@ package io.holdfast.replication.pool;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.PoolResource;
+import java.time.Instant;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
@@ -61,12 +62,17 @@ final class Arrears {
     private final String self;
     private final PoolRecord record;
     private final PoolResource pool;
+    private final Instant now;
     private final Set<ChunkId> givenUp;
     private final Set<ChunkId> noted = new HashSet<>();
     private final Map<Kind, PieceHeader> first = new EnumMap<>(Kind.class);
     private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
 
-    Arrears(String self, PoolRecord record, PoolResource pool) {
+    /** Whether a revoked client's piece is put off that an operator could end. */
+    private boolean endable;
+
+    Arrears(String self, PoolRecord record, PoolResource pool, Instant now) {
+        this.now = now;
         this.self = self;
         this.record = record;
         this.pool = pool;
@@ -93,6 +99,7 @@ final class Arrears {
         if (noted.add(piece.id())) {
             first.putIfAbsent(kind, piece);
             counts.merge(kind, 1, Integer::sum);
+            endable |= kind == Kind.REVOKED && !PoolRecord.Ended.isLocked(piece, now);
         }
     }
 
@@ -103,16 +110,18 @@ final class Arrears {
 
     /**
      * Who leaves may have the only chunks of a piece: one that was put off, or that lacks some while a member is silent. And who
-     * joins without room for a client is too small for its next backup.
+     * joins without room for a client is too small for its next backup. Nobody can end a piece under a lock; so for a revoked client's, a
+     * member that is taken out while it is silent counts as lost.
      *
      * @param everybody whether all members have answered
+     * @param leaverAnswers whether one that is to go has
      */
-    Told told(boolean everybody) {
+    Told told(boolean everybody, boolean leaverAnswers) {
         boolean parting = !pool.goal().members().containsAll(pool.members());
         boolean bars =
                 has(Kind.LOST) && !everybody
                         || has(Kind.NO_ROOM) && (parting || pool.isJoining(self))
-                        || has(Kind.REVOKED) && parting;
+                        || has(Kind.REVOKED) && parting && (endable || leaverAnswers);
         return new Told(sentences(true), sentences(false), bars && !pool.state().equals("steady"));
     }
 

@@ -248,6 +248,11 @@ public final class Leveller implements Pooling, AutoCloseable {
     }
 
     @Override
+    public boolean lacksShareOf(ChunkId piece) {
+        return result.skipped().contains(piece);
+    }
+
+    @Override
     public boolean isElsewhere(ChunkId id) {
         return pool().filter(pool -> !pool.map().isOwner(self, id.prefix())).isPresent();
     }
@@ -262,7 +267,7 @@ public final class Leveller implements Pooling, AutoCloseable {
     public Sight sight(Instant ordered) {
         Optional<PoolMap> map = pool().map(PoolResource::map);
         return new Sight(
-                arrivals.seenBy(ordered, piece -> result.skipped().contains(piece)),
+                arrivals.seenBy(ordered, this::lacksShareOf),
                 chunk ->
                         map.map(by -> by.owner(chunk.prefix(), Set.of()).node())
                                 .map(owner -> owner.equals(self) || isSilent(owner))
@@ -302,7 +307,7 @@ public final class Leveller implements Pooling, AutoCloseable {
         Map<ChunkId, Integer> confirmed = new HashMap<>();
         FrameSet kept = new FrameSet();
         String mark = PoolStanding.mark(pool);
-        Arrears arrears = new Arrears(self, record, pool);
+        Arrears arrears = new Arrears(self, record, pool, clock.instant());
         try (Fetching fetching =
                 fetching(
                         pool,
@@ -441,7 +446,7 @@ public final class Leveller implements Pooling, AutoCloseable {
         }
 
         Found now;
-        Arrears arrears = new Arrears(self, record, pool);
+        Arrears arrears = new Arrears(self, record, pool, clock.instant());
         try (Fetching fetching =
                 fetching(
                         pool,

@@ -104,6 +104,7 @@ final class Passes {
                 pool.leaving().isEmpty() ? Map.of() : listen.apply(pool);
         boolean quiet = PoolStanding.areLeaversQuiet(pool, leavers);
         boolean everybody = true;
+        Set<String> answering = new HashSet<>();
         boolean again = false;
         Set<ChunkId> listed = new HashSet<>();
         for (PoolMap.Member member : pool.members()) {
@@ -120,6 +121,9 @@ final class Passes {
                             first && pool.isJoining(self) ? listed::addAll : _ -> {});
             again |= all && fetching.fetched > fetched;
             everybody &= answered;
+            if (answered) {
+                answering.add(member.node());
+            }
             quiet &=
                     answered
                             || !leavers.containsKey(member.node())
@@ -160,7 +164,8 @@ final class Passes {
                             + "; else: holdfast verify --heal, and end those that it still names: holdfast expire --help");
         }
         everybody &= !fetching.unheard;
-        if (first && parting && !arrears.told(everybody).barsChange()) {
+        boolean leaverAnswers = !pool.goal().nodes().containsAll(answering);
+        if (first && parting && !arrears.told(everybody, leaverAnswers).barsChange()) {
             takeSpare(pool, nearOnly);
         }
         return new Found(
@@ -170,7 +175,7 @@ final class Passes {
                 quiet,
                 damage,
                 "",
-                arrears.told(everybody));
+                arrears.told(everybody, leaverAnswers));
     }
 
     /** Takes its share of {@link PoolRecord#spare} pieces, as far as members give it: they may have been swept in part. */

@@ -94,7 +94,7 @@ public interface PoolRecord {
             return pieces;
         }
 
-        private static boolean isLocked(PieceHeader piece, Instant now) {
+        static boolean isLocked(PieceHeader piece, Instant now) {
             Duration lock;
             try {
                 lock = PolicyResource.lock(piece.record().optional());

@@ -124,6 +124,32 @@ class PoolRoomTest {
     }
 
     @Test
+    void aLockedPieceOfARevokedClientKeepsAMemberThatAnswersAndNoLostOne() throws IOException {
+        b.diskBytes = 0;
+        TestFrames.Piece locked =
+                TestFrames.lockedOfAnother(2, TestFrames.piece(2, 30, 100).chunks());
+        ChunkId header = withoutB(locked);
+        pool.settle();
+        b.diskBytes = b.store.usage().frameBytes() + 1;
+        pool.wish("b");
+        pool.revoked.add(PieceHeader.parse(locked.header()).record().client());
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("moving");
+
+        pool.ship(locked);
+        pool.at("a").kill();
+        pool.wish("b", "c");
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("steady");
+        assertThat(b.leveller.lacksShareOf(header)).as("the other site must keep it").isTrue();
+
+        b.diskBytes = 0;
+        pool.settle();
+        assertThat(b.leveller.lacksShareOf(header)).isFalse();
+        assertThat(pool.holds(locked)).isTrue();
+    }
+
+    @Test
     void whatIsPutOffOfARevokedClientPutsNoBackupInDoubt() throws IOException {
         withoutB(flood);
         pool.revoked.add(PieceHeader.parse(flood.header()).record().client());

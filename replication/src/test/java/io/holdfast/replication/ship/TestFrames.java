@@ -8,6 +8,7 @@ import io.holdfast.chunk.RecoveryKey;
 import io.holdfast.chunk.Sealer;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
+import io.holdfast.standard.PolicyResource;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -92,14 +93,25 @@ public final class TestFrames {
                 header.record().client(),
                 header.job().getLeastSignificantBits(),
                 whole.chunks(),
-                true);
+                true,
+                Map.of());
+    }
+
+    /** A piece of another client, under a lock of a month. */
+    public static Piece lockedOfAnother(long seed, List<byte[]> chunks) {
+        return piece(new UUID(66, 6), seed, chunks, false, Map.of(PolicyResource.LOCK, "P30D"));
     }
 
     private static Piece piece(UUID client, long seed, List<byte[]> frames) {
-        return piece(client, seed, frames, false);
+        return piece(client, seed, frames, false, Map.of());
     }
 
-    private static Piece piece(UUID client, long seed, List<byte[]> frames, boolean part) {
+    private static Piece piece(
+            UUID client,
+            long seed,
+            List<byte[]> frames,
+            boolean part,
+            Map<String, String> optional) {
         List<ChunkId> children = frames.stream().map(TestFrames::id).toList();
         byte[] plain = ("node " + seed).getBytes(java.nio.charset.StandardCharsets.UTF_8);
         Sealer.Sealed node;
@@ -120,7 +132,7 @@ public final class TestFrames {
                                         Long.MAX_VALUE,
                                         123L,
                                         "main",
-                                        Map.of()),
+                                        optional),
                                 new UUID(8, seed),
                                 part,
                                 Chunking.DEFAULT,
