@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 /** What a store is told of the pool that it may belong to. A member has all PIECE and NODE frames, and its share of the chunks. */
 public interface Pooling {
     /** Of a store that is all there is. */
-    Pooling NONE = (_, _) -> new Alone();
+    Pooling NONE = (_, _) -> new Alone(Set.of());
 
     /** Asked before each mark, with its pieces that are no roots. It may bring the store roots that only others had. */
     Marking beforeMark(Set<ChunkId> expired, EndedJobs ended) throws IOException;
@@ -66,8 +66,12 @@ public interface Pooling {
     /** How a mark is to go. */
     sealed interface Marking {}
 
-    /** All that a root reaches must be here, and stays. */
-    record Alone() implements Marking {}
+    /**
+     * All that a root reaches must be here, and stays.
+     *
+     * @param mayLack PIECE frames of which it may have only a part, from the time of a pool: that part stays
+     */
+    record Alone(Set<ChunkId> mayLack) implements Marking {}
 
     /** Not now: this member may not know all roots. */
     record Later(List<String> reasons) implements Marking {}

@@ -206,8 +206,15 @@ final class FolderCollector {
             parts.parts().forEach(part -> keptParts.set(part.frame(), !parts.isOver(part)));
             if (marking instanceof Pooling.Shared shared) {
                 reachShare(roots, shared, reached);
-            } else {
+            } else if (marking instanceof Pooling.Alone alone) {
+                alone.mayLack().stream()
+                        .mapToInt(index::number)
+                        .filter(n -> n >= 0 && roots.get(n))
+                        .forEach(keptParts::set);
+                roots.andNot(keptParts);
                 Reach.from(roots, n -> children(n, true), reached);
+            } else {
+                throw new IllegalArgumentException("No mark is to be made: " + marking);
             }
             // After the whole pieces, so that what they share with others is checked.
             Reach.from(keptParts, n -> children(n, false), reached);

@@ -296,7 +296,7 @@ public final class Leveller implements Pooling, AutoCloseable {
         if (known.isEmpty()) {
             return record.pool().filter(pool -> pool.member(self).isEmpty()).isPresent()
                     ? new Later(List.of("this storage has left its pool"))
-                    : new Alone();
+                    : new Alone(record.pool().isPresent() ? record.givenUp().keySet() : Set.of());
         }
         PoolResource pool = known.get();
         List<String> reasons = PoolStanding.unsettled(pool, withOwn(listen(pool)));

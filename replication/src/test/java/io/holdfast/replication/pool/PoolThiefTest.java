@@ -313,4 +313,21 @@ class PoolThiefTest {
             }
         }
     }
+
+    @Test
+    void theLastMemberCollectsOnceSuchAPieceIsEnded() throws IOException {
+        comeBackHollow();
+        pool.wish("a");
+        pool.settle();
+        TestPool.Member a = pool.at("a");
+        long kept = a.chunks();
+        assertThatThrownBy(a::collect).hasMessageContaining("Refused to mark");
+
+        pool.givenUp.put(header, PieceHeader.parse(guess.header()).record().client());
+        pool.expired.add(pool.backUp(TestFrames.piece(2, 5, 20)));
+        for (int round = 0; round < 3; round++) {
+            var _ = a.collect();
+        }
+        assertThat(a.chunks()).isPositive().isEqualTo(kept);
+    }
 }
