@@ -1,0 +1,195 @@
+package io.holdfast.agent.database;
+
+import static io.holdfast.agent.database.Client.complete;
+import static io.holdfast.agent.database.Client.failed;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.holdfast.agent.database.Client.Backup;
+import io.holdfast.agent.proto.v1.Outcome;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** What all methods that stream have in common, and those without a server: SQLite, programs, volumes. */
+@SuppressWarnings("try")
+class StreamsIT extends DatabaseServers {
+    @BeforeAll
+    static void start() throws IOException {
+        startPostgres();
+        startMariaDb();
+    }
+
+    @Test
+    void sqliteIsOfOneMomentWithEitherJournal() throws Exception {
+        client.sh("install -d -o nobody app");
+        for (String journal : new String[] {"wal", "delete"}) {
+            String sqlite =
+                    "/usr/sbin/runuser -u nobody -- sqlite3 -cmd '.timeout 60000' app/" + journal;
+            client.sh(
+                    sqlite
+                            + " 'PRAGMA journal_mode = "
+                            + journal
+                            + "; PRAGMA user_version = 9; CREATE TABLE z AS SELECT 0 AS money;"
+                            + " CREATE TABLE a AS SELECT value AS i, 100 AS money, randomblob(300) FROM generate_series(1, 20000)'");
+            String source = "sqlite://" + client.dir + "/app/" + journal;
+            String move =
+                    "BEGIN IMMEDIATE; UPDATE a SET money = money - 1 WHERE i % 200 = 0; UPDATE z SET money = money + 100; COMMIT;";
+            Backup backup = null;
+            try (var _ =
+                    client.meanwhile(
+                            sqlite
+                                    + " 'PRAGMA synchronous = OFF; "
+                                    + (move + "PRAGMA wal_checkpoint;").repeat(5)
+                                    + "'")) {
+                for (int i = 0; i < 4; i++) {
+                    backup = client.backup(source).complete();
+                    complete(client.restore(backup, source + i));
+                    assertThat(
+                                    client.sh(
+                                            sqlite
+                                                    + i
+                                                    + " 'PRAGMA integrity_check; PRAGMA user_version; SELECT (SELECT sum(money) FROM a) + money FROM z'"))
+                            .isEqualTo("ok\n9\n2000000");
+                }
+            }
+            client.sh(sqlite + " 'DELETE FROM a'");
+            assertThat(failed(client.restore(backup, source))).contains("exists");
+            complete(client.restore(backup, source, Client::overwrite));
+            assertThat(client.sh(sqlite + " 'SELECT count(*) FROM a'")).isEqualTo("20000");
+        }
+        assertThat(client.sh("stat -c '%U %a' app/* | sort -u; ls app"))
+                .startsWith("nobody 644\n")
+                .doesNotContain("holdfast", "root");
+
+        client.sh(
+                "sqlite3 secret 'CREATE TABLE t (x)'; chmod 600 secret; runuser -u nobody -- ln -s ../secret app/link; echo text > app/text");
+        assertThat(failed(client.backup("sqlite://" + client.dir + "/app/link").run()))
+                .contains("unable to open");
+        assertThat(failed(client.backup("sqlite://" + client.dir + "/app/text").run()))
+                .contains("not a database");
+    }
+
+    @Test
+    void execRunsOnlyWhatTheClientAllows() throws Exception {
+        assertThat(failed(client.backup("exec://ldap").run()))
+                .contains("exec/ldap/backup", "does not allow");
+        assertThatThrownBy(() -> client.backup("exec://../hooks"))
+                .hasMessageContaining("no plain name");
+        assertThatThrownBy(() -> client.backup("rman://a;reboot"))
+                .hasMessageContaining("no plain name");
+        client.program("agent/exec/ldap/backup", "echo \"$HOLDFAST_WHAT $*\"");
+        client.program(
+                "agent/exec/ldap/restore",
+                "cat > \"$HOLDFAST_WHAT.$HOLDFAST_BYTES.$HOLDFAST_OVERWRITE\"");
+        assertThat(failed(client.backup("exec://ldap/people?-n:1").run()))
+                .contains("parameter '-n:1'");
+        client.sh("printf '%s\\n' -n:1 > agent/exec/ldap/parameters");
+        Backup backup = client.backup("exec://ldap/people?-n:1").complete();
+        complete(client.restore(backup, "exec://ldap/copy"));
+        assertThat(client.dir.resolve("agent/exec/ldap/copy.12.false")).hasContent("people -n:1");
+        assertThat(failed(client.restore(backup, "exec://ldap/copy", client::foreign)))
+                .contains("restore-foreign");
+        assertThat(failed(client.restore(backup, "postgres://x")))
+                .contains("no dump of this method");
+        client.sh("chmod -x agent/exec/ldap/restore");
+        assertThat(failed(client.restore(backup, "exec://ldap/copy")))
+                .contains("not executable", "chmod +x");
+        client.sh("chmod o+w agent/exec/ldap");
+        assertThat(failed(client.backup("exec://ldap").run())).contains("chmod go-w");
+    }
+
+    @Test
+    void aDumpThatFailsHalfWayIsInNoPiece() throws Exception {
+        client.program(
+                "agent/exec/half/backup", "head -c 9M /dev/urandom; echo tape broke >&2; exit 1");
+        client.program("agent/exec/empty/backup", "true");
+        client.program("agent/exec/good/backup", "echo whole");
+        Backup alone = client.backup("exec://half");
+        assertThat(failed(alone.run())).contains("exit code 1: tape broke");
+        assertThat(alone.outcome().getPieceHeader().isEmpty()).isTrue();
+        assertThat(failed(client.backup("exec://half", "exec://empty").run()))
+                .contains("tape broke", "written nothing");
+
+        client.sh("mkdir files; echo text > files/a");
+        Backup several = client.backup("exec://half", client.dir + "/files", "exec://good");
+        assertThat(several.outcome().getState()).isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
+        assertThat(several.outcome().getSourceFilesList()).containsExactly(-1L, 1L, 6L);
+        complete(client.restore(several, client.dir + "/as-files"));
+        assertThat(client.sh("cd as-files; find . -type f | sort"))
+                .isEqualTo("./exec:/good/stream\n." + client.dir + "/files/a");
+        assertThat(
+                        failed(
+                                client.restore(
+                                        several,
+                                        "exec://half",
+                                        order -> order.setFrom("exec:/half"))))
+                .contains("no dump at");
+    }
+
+    @Test
+    void aVolumeIsReachedOnlyAsTheClientAllowsAndLeadsNowhereElse() throws Exception {
+        client.sh(
+                "mkdir -p nas/xyz; echo far > nas/xyz/a; ln -s $PWD/outside nas/link; mkdir outside; echo secret > outside/a");
+        String source = "files:///xyz?IP:10.10.11.99";
+        assertThat(failed(client.backup(source).run())).contains("no volume 10.10.11.99");
+        client.sh("echo 10.10.11.99 $PWD/nas none bind > agent/volumes");
+        Backup backup = client.backup(source).complete();
+        assertThat(client.backup(source).complete().outcome().getFilesUnchanged()).isEqualTo(1);
+        assertThat(failed(client.backup("files:///link?IP:10.10.11.99").run())).contains("symlink");
+        assertThatThrownBy(() -> client.backup("files:///../..?IP:10.10.11.99"))
+                .hasMessageContaining("no folder of a volume");
+        assertThat(failed(client.restore(backup, "files:///copy?IP:10.10.11.99")))
+                .contains("may only read");
+        client.sh("echo 10.10.11.99 $PWD/nas none bind,rw > agent/volumes");
+        assertThat(
+                        failed(
+                                client.restore(
+                                        backup, "files:///link?IP:10.10.11.99", Client::overwrite)))
+                .contains("symlink");
+        complete(client.restore(backup, "files:///copy?IP:10.10.11.99"));
+        assertThat(client.sh("cat nas/copy/a outside/a")).isEqualTo("far\nsecret");
+        assertThat(client.sh("cat /proc/self/mountinfo")).doesNotContain(client.dir + "/nas");
+    }
+
+    /** What this process, and the programs that it has waited for, have written to files. */
+    private static long writtenToFiles() throws IOException {
+        return Long.parseLong(
+                Files.readString(Path.of("/proc/self/io"))
+                        .replaceFirst("(?s).*\nwrite_bytes: (\\d+).*", "$1"));
+    }
+
+    @Test
+    void noDumpIsCopiedToADisk() throws Exception {
+        pg("postgres", "CREATE DATABASE big");
+        pg(
+                "big",
+                "CREATE TABLE t AS SELECT repeat(md5(i::text), 8) FROM generate_series(1, 20000) i");
+        maria(
+                "",
+                """
+                CREATE DATABASE big; CREATE TABLE big.t SELECT REPEAT(MD5(seq), 8) AS v FROM mysql.seq_1_to_20000;
+                CREATE DATABASE bigf; CREATE TABLE bigf.t (f FLOAT) SELECT v FROM big.t;
+                """);
+        client.sh(
+                "sqlite3 big 'CREATE TABLE t AS SELECT randomblob(256) FROM generate_series(1, 20000)'");
+
+        for (String source :
+                List.of(
+                        "postgres://big",
+                        "mariadb://big",
+                        "mariadb://bigf",
+                        "sqlite://" + client.dir + "/big")) {
+            long before = writtenToFiles();
+            Backup backup = client.backup(source).complete();
+            long size = backup.outcome().getSourceBytes();
+            assertThat(writtenToFiles() - before).as(source).isLessThan(size / 5);
+
+            complete(client.restore(backup, client.dir + "/files-" + size));
+            assertThat(writtenToFiles() - before).as("a copy is seen").isGreaterThan(size / 2);
+        }
+    }
+}
