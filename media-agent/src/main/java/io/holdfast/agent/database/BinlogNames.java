@@ -9,7 +9,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Makes harmless the names that any user of a server can put into the decoded log of every database: those of savepoints and of
+ * Makes harmless the names that any user of a database can put into its decoded log: those of savepoints and of
  * variables. They are logged in UTF-8 and read in their session's character set, where a quote may vanish and a name become SQL.
  */
 final class BinlogNames implements Lines.Filter {
@@ -51,7 +51,7 @@ final class BinlogNames implements Lines.Filter {
         return new JobFailed(
                 "The binary log has a "
                         + what
-                        + " whose name could run as SQL, perhaps of another database; nothing was restored."
+                        + " whose name could run as SQL; nothing was restored."
                         + " Choose an earlier time, or leave out --until");
     }
 }

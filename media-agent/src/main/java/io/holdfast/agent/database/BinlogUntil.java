@@ -1,107 +1,293 @@
 package io.holdfast.agent.database;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.io.ByteStreams;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.Blocks;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.time.Instant;
-import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /**
- * A binary log without the transactions from a moment on. Any session can give its own any time, so only a late one of the
- * database itself ends the log. A late one of another database is left out, and the log goes on.
+ * Chooses from a server's binary logs the transactions that one database has committed before a moment. All logs are
+ * {@linkplain #survey surveyed} first, which keeps one bit for a transaction, however large; then each can be
+ * {@linkplain Log#chosen read again} without the others.
+ *
+ * <p>Any session can give its own transactions any time, so only a late one of the database itself ends the logs.
+ *
+ * <p>An XA transaction is logged in two halves. Where the second commits it in time, the first is played as a plain transaction.
+ * Its place is right, because it has kept its rows locked between the two. So no XA statement is ever played.
  */
-final class BinlogUntil extends Blocks {
-    /** Time (4), type (1), server (4), size (4), next position (4), flags (2). */
-    private static final int HEADER = 19;
+final class BinlogUntil {
+    /** What a log has before its first event. */
+    private static final int MAGIC_BYTES = 4;
 
-    /** Of an event at once: enough to hold the name of its database. */
-    private static final int MOST_BYTES = 1 << 17;
+    /** Of XA transactions that are prepared at one time: the database's own, and as many of others. */
+    private static final int MOST_PREPARED = 50_000;
 
-    private static final int QUERY = 2;
-    private static final int TABLE_MAP = 19;
-    private static final int TRANSACTION = 162;
-    private static final int PACKED_QUERY = 165;
+    private static final int MOST_TRANSACTIONS = 1 << 28;
 
-    private final InputStream in;
-    private final byte[] database;
+    /** These have the database of their session, and change nothing in it. */
+    private static final Pattern CONTROL = Pattern.compile("XA |SAVEPOINT |ROLLBACK|COMMIT");
+
+    private static final Pattern CHANGES =
+            Pattern.compile("(?im)^[ \\t]*+(ALTER|CREATE|DROP|RENAME|TRUNCATE)\\b");
+
+    private final String database;
+    private final String inLog;
+    private final Pattern named;
     private final Instant until;
-    private long unread;
-    private boolean late;
-    private volatile boolean reached;
+    private final Consumer<String> warnings;
+    private final Map<String, Transaction> prepared = new HashMap<>();
+    private final Set<String> preparedByOthers = new HashSet<>();
+    private boolean reached;
+    private boolean toldOfXa;
 
-    /** @param start the first event that counts; all before it is passed on as it is */
-    BinlogUntil(InputStream in, long start, String database, Instant until) {
-        this.in = in;
-        this.unread = start;
-        this.database = database.getBytes(UTF_8);
+    /** @param warnings is told what the database may lack afterwards */
+    BinlogUntil(String database, Instant until, Consumer<String> warnings) {
+        this.database = database;
+        this.inLog = new String(database.getBytes(UTF_8), ISO_8859_1);
+        this.named = MariaDbScript.qualifier(database);
         this.until = until;
+        this.warnings = warnings;
     }
 
-    /** Whether the moment was met, so that no later log may be played. */
+    /** Whether the moment was met, so that no later log counts. */
     boolean reached() {
         return reached;
     }
 
-    @Override
-    protected byte[] next() throws IOException {
-        while (!reached) {
-            byte[] part = unread > 0 ? more() : event();
-            if (part.length == 0) {
-                break;
+    /**
+     * Reads the next log. What is chosen of it is known only when the last one is read.
+     *
+     * @param start where the dump stands in it; an XA transaction may have been prepared before that
+     */
+    Log survey(String name, InputStream in, long start) throws IOException {
+        Log log = new Log(name);
+        Transaction open = null;
+        boolean mayBreakOff = false;
+        long position = MAGIC_BYTES;
+        try {
+            ByteStreams.skipFully(in, MAGIC_BYTES);
+            while (!reached) {
+                BinlogEvent event = BinlogEvent.read(in).orElse(null);
+                if (event == null) {
+                    break;
+                }
+                mayBreakOff |= position == MAGIC_BYTES && event.saysInUse();
+                if (event.begins()) {
+                    open = new Transaction(log, event, position >= start);
+                } else if (event.isIncident() && position >= start && !isLate(event)) {
+                    throw new JobFailed(
+                            "The server says in "
+                                    + name
+                                    + " that it has not logged all changes; nothing was restored."
+                                    + " Choose an earlier time, or leave out --until");
+                } else if (open != null) {
+                    open.add(event);
+                }
+                ByteStreams.skipFully(in, event.unread());
+                position += event.size();
             }
-            if (!late) {
+        } catch (EOFException e) {
+            if (!mayBreakOff) {
+                throw BinlogEvent.damaged();
+            }
+        }
+        // The decoder rolls back a transaction that has no end.
+        log.end = position;
+        return log;
+    }
+
+    private boolean isLate(BinlogEvent event) {
+        return event.seconds() >= until.getEpochSecond();
+    }
+
+    /** One transaction of the survey, or one half. */
+    private final class Transaction {
+        private final Log log;
+        private final int number;
+        private final boolean afterDump;
+        private final boolean late;
+        private final boolean prepares;
+        private final boolean ends;
+        private final String xid;
+        private boolean own;
+
+        Transaction(Log log, BinlogEvent first, boolean afterDump) throws JobFailed {
+            if (log.transactions == MOST_TRANSACTIONS) {
+                throw BinlogEvent.damaged();
+            }
+            this.log = log;
+            this.number = log.transactions++;
+            this.afterDump = afterDump;
+            this.late = afterDump && isLate(first);
+            this.prepares = first.beginsXa();
+            this.ends = first.beginsEndOfXa();
+            this.xid = prepares || ends ? first.xid() : "";
+        }
+
+        void add(BinlogEvent event) throws JobFailed {
+            String statement = event.statement();
+            if (ends) {
+                if (statement.startsWith("XA ")) {
+                    end(statement.startsWith("XA COMMIT"));
+                }
+            } else if (prepares && event.isXaPrepare()) {
+                prepare();
+            } else if (event.database().equals(inLog) && !CONTROL.matcher(statement).lookingAt()) {
+                own = true;
+                reached = late;
+                log.chosen.set(number, afterDump && !late && !prepares);
+            } else if (afterDump && !late) {
+                notPlayed(statement);
+            }
+        }
+
+        private void prepare() throws JobFailed {
+            if (!own) {
+                if (preparedByOthers.size() < MOST_PREPARED) {
+                    preparedByOthers.add(xid);
+                }
+            } else if (prepared.size() < MOST_PREPARED) {
+                prepared.put(xid, this);
+            } else {
+                throw new JobFailed(
+                        "More than %d XA transactions of %s were prepared at one time; nothing was restored. Leave out --until"
+                                .formatted(MOST_PREPARED, database));
+            }
+        }
+
+        private void end(boolean commits) {
+            Transaction first = prepared.remove(xid);
+            boolean ofOthers = preparedByOthers.remove(xid);
+            if (!commits || !afterDump) {
+                return;
+            }
+            if (first != null) {
+                reached = late;
+                first.log.chosen.set(first.number, !late);
+            } else if (!ofOthers && !late && !toldOfXa) {
+                toldOfXa = true;
+                warnings.accept(
+                        "%s commits an XA transaction that was prepared before the logs of this backup begin. If it has changed %s, that is missing"
+                                .formatted(log.name, database));
+            }
+        }
+
+        /** The decoder chooses statements by the database that their session used, and not by what they change. */
+        private void notPlayed(String statement) {
+            if (!log.told && CHANGES.matcher(statement).find() && named.matcher(statement).find()) {
+                log.told = true;
+                warnings.accept(
+                        "%s has statements that name %s and were not played; the first one: %.200s"
+                                .formatted(log.name, database, printable(statement)));
+            }
+        }
+    }
+
+    private static String printable(String statement) {
+        return new String(statement.getBytes(ISO_8859_1), UTF_8)
+                .replaceAll("[\\s\\p{Cc}]+", " ")
+                .strip();
+    }
+
+    /** One file, and which of its transactions are to be played. */
+    static final class Log {
+        private final String name;
+        private final BitSet chosen = new BitSet();
+        private int transactions;
+        private long end;
+        private boolean told;
+
+        private Log(String name) {
+            this.name = name;
+        }
+
+        String name() {
+            return name;
+        }
+
+        /** Whether it has nothing to play. */
+        boolean isEmpty() {
+            return chosen.isEmpty();
+        }
+
+        /** A log of these transactions alone, made of the same bytes as the survey has read. */
+        InputStream chosen(InputStream in) {
+            return new Chosen(ByteStreams.limit(in, end), chosen);
+        }
+    }
+
+    private static final class Chosen extends Blocks {
+        private final InputStream in;
+        private final BitSet chosen;
+        private long unread = MAGIC_BYTES;
+        private int number = -1;
+        private boolean xa;
+
+        Chosen(InputStream in, BitSet chosen) {
+            this.in = in;
+            this.chosen = chosen;
+        }
+
+        @Override
+        protected byte[] next() throws IOException {
+            if (unread > 0) {
+                byte[] part = in.readNBytes((int) Math.min(unread, BinlogEvent.MOST_BYTES));
+                unread -= part.length;
                 return part;
             }
+            while (number < chosen.length()) {
+                Optional<BinlogEvent> event = BinlogEvent.read(in);
+                if (event.isEmpty()) {
+                    break;
+                }
+                byte[] played = played(event.get());
+                if (played.length > 0) {
+                    return played;
+                }
+            }
+            return END;
         }
-        return END;
-    }
 
-    private byte[] more() throws IOException {
-        byte[] part = in.readNBytes((int) Math.min(unread, MOST_BYTES));
-        unread -= part.length;
-        return part;
-    }
+        /** What stands for an event. Those before the first transaction describe the log. */
+        private byte[] played(BinlogEvent event) throws IOException {
+            if (event.begins()) {
+                number++;
+                xa = event.beginsXa();
+            }
+            byte[] instead;
+            if ((number >= 0 && !chosen.get(number))
+                    || event.isIncident()
+                    || (xa && event.statement().startsWith("XA END "))) {
+                instead = END;
+            } else if (xa && event.begins()) {
+                instead = event.asPlainBegin();
+            } else if (xa && event.isXaPrepare()) {
+                instead = event.asCommit();
+            } else {
+                unread = event.unread();
+                return event.head();
+            }
+            ByteStreams.skipFully(in, event.unread());
+            return instead;
+        }
 
-    /** The first part of the next event. One that breaks off is for the decoder to judge. */
-    private byte[] event() throws IOException {
-        byte[] header = in.readNBytes(HEADER);
-        if (header.length < HEADER) {
-            return header;
+        @Override
+        public void close() throws IOException {
+            in.close();
         }
-        ByteBuffer fields = ByteBuffer.wrap(header).order(ByteOrder.LITTLE_ENDIAN);
-        int type = Byte.toUnsignedInt(header[4]);
-        unread = Integer.toUnsignedLong(fields.getInt(9)) - HEADER;
-        if (unread < 0) {
-            throw new JobFailed("A binary log of this backup is damaged. Leave out --until");
-        }
-        if (type == TRANSACTION) {
-            late = Integer.toUnsignedLong(fields.getInt(0)) >= until.getEpochSecond();
-        }
-        byte[] body = more();
-        reached = late && isOfTheDatabase(type, body);
-        return ByteBuffer.allocate(HEADER + body.length).put(header).put(body).array();
-    }
-
-    /** Both kinds say the length of the name in their ninth byte. A query has its session's settings before the name. */
-    private boolean isOfTheDatabase(int type, byte[] body) {
-        if ((type != TABLE_MAP && type != QUERY && type != PACKED_QUERY) || body.length < 13) {
-            return false;
-        }
-        int from =
-                type == TABLE_MAP
-                        ? 9
-                        : 13 + Byte.toUnsignedInt(body[11]) + (Byte.toUnsignedInt(body[12]) << 8);
-        int to = from + Byte.toUnsignedInt(body[8]);
-        return to <= body.length && Arrays.equals(body, from, to, database, 0, database.length);
-    }
-
-    @Override
-    public void close() throws IOException {
-        in.close();
     }
 }

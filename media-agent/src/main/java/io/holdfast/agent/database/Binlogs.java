@@ -2,8 +2,6 @@ package io.holdfast.agent.database;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import com.google.common.collect.ConcurrentHashMultiset;
-import com.google.common.collect.Multiset;
 import com.google.common.io.ByteStreams;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
@@ -12,12 +10,12 @@ import io.holdfast.agent.stream.Program;
 import io.holdfast.agent.stream.Stored;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
@@ -145,97 +143,44 @@ record Binlogs(MariaDb server, Path folder) {
         if (!from.matches() || !logs.names().contains(from.group(1))) {
             throw new JobFailed("This backup lacks its first log");
         }
-        server.sql(
-                monitor, "", "GRANT SUPER, SET USER, BINLOG REPLAY ON *.* TO " + guest.account());
+        BinlogUntil choice = new BinlogUntil(original, until, monitor::warn);
+        List<BinlogUntil.Log> surveyed = new ArrayList<>();
         for (String name :
                 logs.names().stream().sorted(Comparator.comparingInt(String::length)).toList()) {
-            long start =
-                    name.equals(from.group(1)) ? Long.parseLong(from.group(2)) : MAGIC.length() / 2;
-            Program decoder =
-                    server.server()
-                            .program("mariadb-binlog", "nobody")
-                            .mayStopReading()
-                            .and("--no-defaults")
-                            .and(
-                                    name.equals(from.group(1))
-                                            ? List.of("--start-position=" + from.group(2))
-                                            : List.of());
-            Naming naming = new Naming(original, name, monitor);
+            if (choice.reached()) {
+                break;
+            }
+            try (InputStream in = logs.open(name)) {
+                long start = name.equals(from.group(1)) ? Long.parseLong(from.group(2)) : 0;
+                surveyed.add(choice.survey(name, in, start));
+            }
+        }
+        surveyed.removeIf(BinlogUntil.Log::isEmpty);
+        server.sql(
+                monitor, "", "GRANT SUPER, SET USER, BINLOG REPLAY ON *.* TO " + guest.account());
+        Program decoder =
+                server.server()
+                        .program("mariadb-binlog", "nobody")
+                        .mayStopReading()
+                        .and("--no-defaults", "--rewrite-db=" + original + "->" + copy);
+        for (BinlogUntil.Log log : surveyed) {
             // 10.11 chooses events before it renames them. A decoder that does it after finds them
             // in the second turn.
             for (String chosen : List.of(original, copy)) {
-                Program choosing =
-                        decoder.and(
-                                "--rewrite-db=" + original + "->" + copy,
-                                "--database=" + chosen,
-                                "-");
                 try (InputStream statements =
-                        choosing.output(
-                                monitor,
-                                new BinlogUntil(logs.open(name), start, original, until))) {
-                    guest.client(copy)
-                            .run(
-                                    monitor,
-                                    MariaDbEvents.inLog(
-                                            new Lines(
-                                                    new Lines(statements, new BinlogNames()),
-                                                    naming::played)));
+                        decoder.and("--database=" + chosen, "-")
+                                .output(monitor, log.chosen(logs.open(log.name())))) {
+                    guest.client(copy).run(monitor, playable(statements));
                 }
-            }
-            BinlogUntil log = new BinlogUntil(logs.open(name), start, original, until);
-            try (InputStream statements =
-                    decoder.and("--base64-output=decode-rows", "-").output(monitor, log)) {
-                new Lines(statements, naming::logged).transferTo(OutputStream.nullOutputStream());
-            }
-            if (log.reached()) {
-                return;
             }
         }
     }
 
-    /**
-     * Warns of statements of one log that name a database and were not played. The decoder chooses statements by the database
-     * that their session used, and not by what they change.
-     */
-    private static final class Naming {
-        private static final Pattern CHANGES =
-                Pattern.compile("(?i)\\s*(ALTER|CREATE|DROP|RENAME|TRUNCATE)\\b");
-
-        private final String database;
-        private final String file;
-        private final JobMonitor monitor;
-        private final Pattern named;
-        private final Multiset<Integer> played = ConcurrentHashMultiset.create();
-        private boolean told;
-
-        Naming(String database, String file, JobMonitor monitor) {
-            this.database = database;
-            this.file = file;
-            this.monitor = monitor;
-            this.named = MariaDbScript.qualifier(database);
-        }
-
-        private boolean names(String part, boolean begins) {
-            return begins && CHANGES.matcher(part).lookingAt() && named.matcher(part).find();
-        }
-
-        /** Filters what is played. */
-        String played(String part, boolean begins) {
-            if (names(part, begins)) {
-                played.add(part.hashCode());
-            }
-            return begins && OF_THE_OLD_LOG.matcher(part).lookingAt() ? "" : part;
-        }
-
-        /** Reads the whole log, afterwards. */
-        String logged(String part, boolean begins) {
-            if (!told && names(part, begins) && !played.remove(part.hashCode())) {
-                told = true;
-                monitor.warn(
-                        "%s has statements that name %s and were not played; the first one: %.200s"
-                                .formatted(file, database, part.strip()));
-            }
-            return "";
-        }
+    private static InputStream playable(InputStream decoded) {
+        return MariaDbEvents.inLog(
+                new Lines(
+                        new Lines(decoded, new BinlogNames()),
+                        (part, begins) ->
+                                begins && OF_THE_OLD_LOG.matcher(part).lookingAt() ? "" : part));
     }
 }

@@ -215,11 +215,18 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             MariaDbCaveats caveats = new MariaDbCaveats(server, fresh, monitor);
             if (stored.foreign()) {
                 MariaDb guest = guest(server, fresh, restoring);
+                GuestsXa xa = new GuestsXa(server, guest, fresh, monitor);
+                restoring.unlessDone("An XA transaction", xa::rollBack);
                 restoring.unlessDone(
                         "A session of " + guest.account(),
                         lasting -> server.lockOut(guest, lasting));
                 guest.client(fresh).run(monitor, script);
                 server.dismiss(guest, fresh, monitor);
+                if (xa.rollBack(monitor)) {
+                    throw new JobFailed(
+                            "This dump leaves an XA transaction prepared, as no dump program does. That is rolled back, and"
+                                    + " nothing was restored. Restore it as files, and read it");
+                }
                 String more = caveats.disabledEvents();
                 restoring.done();
                 return told

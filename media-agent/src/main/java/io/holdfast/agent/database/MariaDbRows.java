@@ -62,7 +62,7 @@ final class MariaDbRows extends Blocks {
     private boolean inValue;
 
     /** @param printed what the client prints for {@link #script} */
-    private MariaDbRows(InputStream printed, List<MariaDbTable> tables) {
+    MariaDbRows(InputStream printed, List<MariaDbTable> tables) {
         this.printed = printed;
         this.tables = tables;
         this.inserts = tables.stream().map(one -> chars(one.insert().getBytes(UTF_8))).toList();
@@ -142,7 +142,7 @@ final class MariaDbRows extends Blocks {
     }
 
     /** Waits until the session has its moment. */
-    private String position() throws IOException {
+    String position() throws IOException {
         Map<String, String> status = new HashMap<>();
         while (!status.containsKey(BEGUN)) {
             status.put(word(), word());
