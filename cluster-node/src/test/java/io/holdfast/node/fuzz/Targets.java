@@ -149,6 +149,7 @@ final class Targets {
         all.files();
         all.store();
         all.targets.addAll(SettingsTargets.all(temp));
+        all.targets.addAll(MariaDbTargets.all());
         PackageTargets.addTo(all.targets, temp);
         return all.targets;
     }
