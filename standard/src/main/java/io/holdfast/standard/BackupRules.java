@@ -155,6 +155,6 @@ public record BackupRules(
             info.put(RUN_LIMIT_KEY, TimeSpan.of(runLimit));
         }
         bandwidth.ifPresent(bytes -> info.put(BANDWIDTH, ByteSize.of(bytes)));
-        quota.ifPresent(bytes -> info.put(PolicyResource.QUOTA, ByteSize.of(bytes)));
+        quota.ifPresent(bytes -> info.put(PolicyResource.QUOTA, PolicyResource.quotaText(bytes)));
     }
 }

@@ -20,7 +20,7 @@ import java.util.UUID;
  * <tr><td>{@code rpo}</td><td>a time such as {@code 3h}</td><td>absent: none</td></tr>
  * <tr><td>{@code rto}</td><td>the same</td><td>absent: none</td></tr>
  * <tr><td>{@code maxShrink}</td><td>percent, 1 to 100</td><td>absent: 50</td></tr>
- * <tr><td>{@code quota}</td><td>a size such as {@code 500GB}</td><td>absent: none</td></tr>
+ * <tr><td>{@code quota}</td><td>a size such as {@code 500GB}, or {@code none}</td><td>absent: none</td></tr>
  * <tr><td>{@code greenAt}</td><td>{@code local}, {@code dr-log} or {@code dr-data}</td><td>required</td></tr>
  * </table>
  *
@@ -70,6 +70,11 @@ public record PolicyResource(
 
     /** Key of the quota, in a policy and in a client. */
     public static final String QUOTA = "quota";
+
+    /** The quota {@code none}: a client that has it is free of its policy's. */
+    public static final long NO_QUOTA = Long.MAX_VALUE;
+
+    private static final String NONE = "none";
 
     /** Key of the RPO. */
     public static final String RPO = "rpo";
@@ -240,12 +245,16 @@ public record PolicyResource(
 
     /** A number without its unit would stop all backups. */
     private static long quota(String text) {
-        long bytes = ByteSize.parse(text);
+        long bytes = text.equals(NONE) ? NO_QUOTA : ByteSize.parse(text);
         if (bytes < 1_000_000) {
             throw new FormatException(
-                    QUOTA, text, 0, "at least 1MB; a size with its unit, such as 500GB");
+                    QUOTA, text, 0, "at least 1MB; a size with its unit, such as 500GB; or none");
         }
         return bytes;
+    }
+
+    static String quotaText(long bytes) {
+        return bytes == NO_QUOTA ? NONE : ByteSize.of(bytes);
     }
 
     private static int percent(String text) {
@@ -266,7 +275,7 @@ public record PolicyResource(
         }
         rpo.ifPresent(time -> info.put(RPO, TimeSpan.of(time)));
         rto.ifPresent(time -> info.put(RTO, TimeSpan.of(time)));
-        quota.ifPresent(bytes -> info.put(QUOTA, ByteSize.of(bytes)));
+        quota.ifPresent(bytes -> info.put(QUOTA, quotaText(bytes)));
         if (maxShrink != USUAL_SHRINK) {
             info.put(MAX_SHRINK, Integer.toString(maxShrink));
         }

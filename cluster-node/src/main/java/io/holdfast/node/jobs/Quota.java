@@ -5,6 +5,7 @@ import io.holdfast.node.api.Sizes;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.PolicyResource;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -24,7 +25,7 @@ public record Quota(long limit, long sent, long sinceMicros) {
                 .rules()
                 .quota()
                 .or(() -> lookup.policy(client).quota())
-                .filter(_ -> !client.view().isDevice());
+                .filter(bytes -> bytes != PolicyResource.NO_QUOTA && !client.view().isDevice());
     }
 
     /** As it stands at a time. */

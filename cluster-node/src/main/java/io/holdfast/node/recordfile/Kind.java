@@ -84,7 +84,7 @@ public enum Kind {
             Field.optional(
                     "quota",
                     "SIZE",
-                    "Each of its clients may send no more within 30 days, as in 500GB. What a client has sent before, and still has, is not sent again.")),
+                    "Each of its clients may send no more within 30 days, as in 500GB; or none. What a client has sent before, and still has, is not sent again.")),
     /** Where backups go. */
     DEVICE(
             Resource.Type.DEVICE,
@@ -194,7 +194,7 @@ public enum Kind {
             Field.optional(
                     "quota",
                     "SIZE",
-                    "It may send no more within 30 days, as in 500GB. Default: what its policy says."),
+                    "It may send no more within 30 days, as in 500GB; or none, whatever its policy says. Default: what its policy says."),
             Field.optional(
                     "tag",
                     "TEXT",

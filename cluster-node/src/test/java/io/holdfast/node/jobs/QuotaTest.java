@@ -65,6 +65,19 @@ class QuotaTest {
     }
 
     @Test
+    void noneFreesOneClientOrAllOfAPolicy() {
+        cluster.set(TestCluster.CRIT, Map.of("quota", "none"));
+        var crit = cluster.lookup().client("crit");
+        assertThat(crit.view().toResource(crit.id()).info()).containsEntry("quota", "none");
+        assertThat(Quota.limit(cluster.lookup(), crit)).isEmpty();
+        assertThat(Quota.limit(cluster.lookup(), cluster.lookup().client("noncrit")))
+                .contains(10_000_000L);
+
+        cluster.set(POLICY, Map.of("quota", "none"));
+        assertThat(Quota.limit(cluster.lookup(), cluster.lookup().client("noncrit"))).isEmpty();
+    }
+
+    @Test
     void aNumberWithoutItsUnitIsNoQuota() {
         var policy = PolicyResource.of(cluster.state().resource(POLICY).orElseThrow().resource());
 
