@@ -6,7 +6,10 @@ import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.node.api.CatalogApi;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Expiry;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
@@ -93,20 +96,39 @@ public final class AllCatalogs {
     }
 
     /**
-     * Whether a catalog has pieces that have not expired.
+     * Whether a catalog is still needed, whatever its clients name now: for a backup that will end in it, for a piece that has not
+     * expired, or for one whose room is not free yet. A store frees nothing without the tombstone in the piece's own catalog.
      *
      * @throws ApiException when nobody can tell: it is silent at both sites, and the record has forgotten jobs
      */
-    public boolean hasPieces(CatalogResource catalog) {
+    public boolean isNeeded(CatalogResource catalog) {
+        ClusterState state = lookup.state();
         CatalogFilter own = CatalogFilter.all().ofOrigin(catalog.name());
+        if (state.jobs().stream().anyMatch(job -> willEndIn(job, catalog))
+                || !atBothSites(catalog, one -> one.newest(own, 1)).isEmpty()) {
+            return true;
+        }
+        return !state.expiries().isEmpty()
+                && atBothSites(catalog, one -> one.listAll(own.withForgotten())).stream()
+                        .anyMatch(piece -> state.expiry(piece.row().piece()).isPresent());
+    }
+
+    private static boolean willEndIn(JobRecord job, CatalogResource catalog) {
+        return job.kind().equals("backup")
+                && (job.state() == JobState.OPEN || job.awaitsSuccessor())
+                && job.job().pairs().stream()
+                        .anyMatch(pair ->
+                                pair.output().param("catalog").equals(Optional.of(catalog.name())));
+    }
+
+    private List<CatalogPiece> atBothSites(CatalogResource catalog, Question question) {
         Catalogs<CatalogPiece> asked =
                 Catalogs.ask(
                         Stream.of(site, site.peer())
                                 .flatMap(at -> lookup.at(catalog.address(), at).stream())
                                 .toList(),
-                        server -> peers.catalog(server, STAND_IN).newest(own, 1));
-        return !(lookup.state().keepsJobsFrom().isPresent() ? asked.answered() : asked.found())
-                .isEmpty();
+                        server -> question.ask(peers.catalog(server, STAND_IN)));
+        return lookup.state().keepsJobsFrom().isPresent() ? asked.answered() : asked.found();
     }
 
     private Catalogs<CatalogPiece> ask(CatalogFilter filter, int most) {

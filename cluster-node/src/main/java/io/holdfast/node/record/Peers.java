@@ -24,7 +24,6 @@ import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.node.record.RecordView.Client;
 import io.holdfast.replication.pool.MemberClient;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogRecord;
@@ -181,11 +180,6 @@ public final class Peers implements AutoCloseable {
         return catalog(
                 servedAt(
                         lookup, named(lookup, row.originCatalog()), lookup.state().epoch().site()));
-    }
-
-    /** The catalog of a client, as it is served at the active site. */
-    public CatalogClient catalogOf(RecordView lookup, Client client) {
-        return catalog(servedAt(lookup, lookup.catalog(client), lookup.state().epoch().site()));
     }
 
     public static Endpoint servedAt(RecordView lookup, CatalogResource catalog, Site site) {

@@ -105,7 +105,7 @@ final class PieceService {
     /** Whether pieces that have not expired need a client or a catalog. */
     boolean need(Resource resource) {
         return resource.type() == Resource.Type.CATALOG
-                ? catalogs(record.get()).hasPieces(CatalogResource.of(resource))
+                ? catalogs(record.get()).isNeeded(CatalogResource.of(resource))
                 : pieces(new Requests.PieceFilter(resource.id().toString(), 1000)).stream()
                         .anyMatch(p -> !p.state().equals("EXPIRED"));
     }

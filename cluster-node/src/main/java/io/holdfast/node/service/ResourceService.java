@@ -247,8 +247,8 @@ final class ResourceService {
                             ApiException.Kind.REFUSED,
                             "Refused: catalog '"
                                     + catalog.name()
-                                    + "' cannot go: it lists pieces that have not expired",
-                            "Move its clients (holdfast client set NAME --catalog OTHER), and wait for that");
+                                    + "' cannot go: it lists pieces that have not expired or whose room is not free yet, or a running backup will end in it",
+                            "Move its clients (holdfast client set NAME --catalog OTHER). Their old backups stay in it until they expire, or you end them: holdfast expire --help");
                 });
     }
 

@@ -19,12 +19,14 @@ import io.holdfast.node.record.AllCatalogs;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.rest.TestPki;
+import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.ReplicationResource;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -295,6 +297,63 @@ class CatalogPumpTest {
                 .containsExactly(dr.endpoint());
     }
 
+    private void move(UUID client, String catalog) {
+        Resource was = cluster.state().resource(client).orElseThrow().resource();
+        cluster.put(
+                new Resource(
+                        client,
+                        was.domain(),
+                        was.category(),
+                        was.name(),
+                        was.type(),
+                        was.info(),
+                        Optional.of(catalog),
+                        was.optional()));
+    }
+
+    private boolean isNeeded(String catalog) {
+        return new AllCatalogs(peers(), cluster.lookup(), Site.LOCAL)
+                .isNeeded(
+                        CatalogResource.of(
+                                cluster.state()
+                                        .resource(Resource.Type.CATALOG, catalog)
+                                        .orElseThrow()
+                                        .resource()));
+    }
+
+    @Test
+    void theCatalogThatAClientHasLeftIsNeededUntilItsLastPieceIsOver() throws Exception {
+        Served main = local("main", 1);
+        Served old = local("old", 3);
+        move(TestCluster.CRIT, "old");
+        assertThat(isNeeded("old")).isFalse();
+        JobRecord running = cluster.backup(TestCluster.CRIT, 1);
+        move(TestCluster.CRIT, "main");
+        assertThat(isNeeded("old")).as("while its backup runs").isTrue();
+
+        JobRecord before = cluster.complete(running);
+        CatalogRow after = rowOf(cluster.complete(cluster.backup(TestCluster.CRIT, 2)));
+        old.record(rowOf(before));
+        main.record(after);
+        assertThat(pump.round()).isTrue();
+        assertThat(old.pieces()).containsExactly(rowOf(before).piece());
+        for (Site site : List.of(Site.LOCAL, Site.DR)) {
+            assertThat(
+                            new AllCatalogs(peers(), cluster.lookup(), site)
+                                    .whole(CatalogFilter.all().ofClient(TestCluster.CRIT), 9))
+                    .containsExactly(after, rowOf(before));
+        }
+
+        UUID piece = rowOf(before).piece();
+        cluster.expire(before);
+        var _ = old.database().forget(TestCluster.FIRST, piece, "expired");
+        assertThat(pump.round()).isTrue();
+        assertThat(isNeeded("old")).as("while the stores hold the piece").isTrue();
+
+        cluster.apply(new Command.ExpirySettled(List.of(piece)));
+        assertThat(isNeeded("old")).isFalse();
+    }
+
     /** A catalog whose node is down: nobody listens at its address. */
     private void silent(String name, int number) {
         Endpoint nobody = Endpoint.of(LOCAL, number);
@@ -338,7 +397,7 @@ class CatalogPumpTest {
         assertThat(peers.catalogRow(cluster.lookup(), unshipped.piece())).isEqualTo(unshipped);
         assertThatThrownBy(() -> peers.catalogRow(cluster.lookup(), rowOf(expired).piece()))
                 .isInstanceOf(RemoteException.class);
-        assertThat(all.hasPieces(cluster.lookup().catalogs().getFirst()))
+        assertThat(all.isNeeded(cluster.lookup().catalogs().getFirst()))
                 .as("as DR tells of main")
                 .isTrue();
         assertThat(pump.round()).isFalse();
