@@ -20,16 +20,22 @@ import java.time.InstantSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Wires what a node does for data owners, and sends their messages while it leads. */
+/** Wires what a node does for data owners, checks their verdicts, and sends their messages while it leads. */
 final class OwnerParts implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OwnerParts.class);
     private static final Duration CATALOG_PATIENCE = Duration.ofSeconds(3);
     private static final Duration BUSY = Duration.ofSeconds(5);
     private static final Duration CALM = Duration.ofSeconds(50);
 
+    /** Verdicts are checked so many at once, with this pause: about half of one processor. */
+    private static final int AT_ONCE = 100;
+
+    private static final Duration PAUSE = Duration.ofMillis(300);
+
     final OwnerService api;
     final OwnerFeed feed;
     private final Thread sender;
+    private final Thread checker;
 
     OwnerParts(
             NodeConfig config,
@@ -52,6 +58,29 @@ final class OwnerParts implements AutoCloseable {
                 new OwnerPost(
                         log, Courier.of(config.node(), config.data(), tls.key()), seal, clock);
         this.sender = Thread.ofVirtual().name("owner-post").start(() -> send(post, controller));
+        this.checker =
+                Thread.ofPlatform()
+                        .daemon()
+                        .name("owner-verdicts")
+                        .unstarted(() -> check(api, controller));
+        if (config.site() != Site.WITNESS) {
+            checker.start();
+        }
+    }
+
+    private static void check(OwnerService owners, SiteController controller) {
+        while (!Thread.currentThread().isInterrupted()) {
+            try {
+                controller.tempo().rest(BUSY, CALM);
+                while (owners.checkAhead(AT_ONCE)) {
+                    Thread.sleep(PAUSE);
+                }
+            } catch (InterruptedException e) {
+                return;
+            } catch (RuntimeException e) {
+                LOG.debug("The verdicts are not checked yet: {}", e.getMessage());
+            }
+        }
     }
 
     private static void send(OwnerPost post, SiteController controller) {
@@ -72,5 +101,6 @@ final class OwnerParts implements AutoCloseable {
     @Override
     public void close() {
         sender.interrupt();
+        checker.interrupt();
     }
 }

@@ -103,6 +103,15 @@ public final class OwnerService implements OwnerApi {
                 .toList();
     }
 
+    /**
+     * Checks the signatures of so many verdicts at most, before {@link #systems} needs them.
+     *
+     * @return whether more may be left
+     */
+    public boolean checkAhead(int most) {
+        return verdicts.checkAhead(log.state(), most) == most;
+    }
+
     private Owned owned(
             ClusterState state, RecordView.Client client, List<JobRecord> jobs, ClientView plan) {
         ClientResource view = client.view();

@@ -194,15 +194,42 @@ final class Verdicts {
                 : Optional.empty();
     }
 
+    /**
+     * Checks the newest verdict of some clients, so that no list has to: each has a certificate and a signature of its own, which
+     * take milliseconds.
+     *
+     * @return how many were not checked before; fewer than {@code most} when none is left
+     */
+    int checkAhead(ClusterState state, int most) {
+        List<Resource> done = new ArrayList<>();
+        for (List<Resource> own : byClient(state).values()) {
+            if (done.size() == most) {
+                break;
+            }
+            try {
+                var _ =
+                        checked.of(
+                                own.getLast(),
+                                verdict -> {
+                                    OwnerApi.Verdict said = withoutProof(verdict);
+                                    done.add(verdict);
+                                    return said;
+                                });
+            } catch (ApiException e) {
+                // It cannot be read, which is told to whoever asks for it.
+            }
+        }
+        return done.size();
+    }
+
     /** What a resource says, and whether its signature proves that. */
     OwnerApi.Verdict brief(Resource verdict) {
-        return checked.of(
-                verdict,
-                _ -> {
-                    OwnerApi.Verdict all = read(verdict);
-                    return new OwnerApi.Verdict(
-                            all.judgement(), all.by(), all.at(), null, all.flaw());
-                });
+        return checked.of(verdict, this::withoutProof);
+    }
+
+    private OwnerApi.Verdict withoutProof(Resource verdict) {
+        OwnerApi.Verdict all = read(verdict);
+        return new OwnerApi.Verdict(all.judgement(), all.by(), all.at(), null, all.flaw());
     }
 
     /** The same with the proof, which is too long to be kept twice. */

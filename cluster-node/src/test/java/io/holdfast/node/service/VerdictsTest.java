@@ -163,6 +163,28 @@ class VerdictsTest {
     }
 
     @Test
+    void theNewestOfEachClientIsCheckedOnceAndAheadOfAnyList() {
+        Resource newest = verdict(ADA, TestCluster.CRIT, tested, true);
+        Resource unreadable = verdict(ADA, new UUID(0xc11, 3), tested, true);
+        cluster.put(newest)
+                .put(verdict(ADA, TestCluster.CRIT, tested.minusSeconds(60), true))
+                .put(verdict(ADA, TestCluster.NONCRIT, tested, true))
+                .put(unreadable)
+                .set(unreadable.id(), Map.of("statement", "{"));
+        Verdicts verdicts = new Verdicts(NODE);
+
+        assertThat(verdicts.checkAhead(cluster.state(), 1)).isEqualTo(1);
+        assertThat(verdicts.checkAhead(cluster.state(), 9)).isEqualTo(1);
+        assertThat(verdicts.checkAhead(cluster.state(), 9)).isZero();
+
+        cluster.put(verdict(ADA, TestCluster.CRIT, tested.plusSeconds(60), false));
+        var _ = verdicts.brief(Verdicts.of(cluster.state(), TestCluster.CRIT).getLast());
+        assertThat(verdicts.checkAhead(cluster.state(), 9))
+                .as("lists share what is checked")
+                .isZero();
+    }
+
+    @Test
     void theOldestOfAClientGo() {
         List<Resource> all =
                 IntStream.range(0, Verdicts.OF_A_CLIENT + 2)
