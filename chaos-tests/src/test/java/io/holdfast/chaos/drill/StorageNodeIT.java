@@ -1,8 +1,8 @@
 package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.chaos.cluster.Commands;
 import io.holdfast.node.api.StatusView;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -12,10 +12,11 @@ class StorageNodeIT {
     @Test
     void followsTheRecordAndCountsInNoQuorum() throws Exception {
         try (SmallCluster c = new SmallCluster(93)) {
-            assertThat(add(c, "l1", c.local(48)).err()).contains("There is a node l1");
-            assertThat(add(c, "l4", c.dr(4)).err()).contains("There is a node d1");
-            Commands.Said added = add(c, "l4", c.local(48));
-            assertThat(added.exit()).as(added.err()).isZero();
+            assertThatThrownBy(() -> c.holdfast.addStorageNode("l1", c.local(48), c.passphrase))
+                    .hasMessageContaining("There is a node l1");
+            assertThatThrownBy(() -> c.holdfast.addStorageNode("l4", c.dr(4), c.passphrase))
+                    .hasMessageContaining("There is a node d1");
+            c.holdfast.addStorageNode("l4", c.local(48), c.passphrase);
             c.launch.server("l4");
             c.backup();
             awaitLevel(c, "local");
@@ -40,20 +41,6 @@ class StorageNodeIT {
             c.backup();
             c.awaitStatus(s -> s.members().size() == 2 && s.replication().equals("SYNC"));
         }
-    }
-
-    private static Commands.Said add(SmallCluster c, String node, String host) {
-        return c.holdfast.say(
-                "node",
-                "add",
-                node,
-                "--role",
-                "storage",
-                "--host",
-                host,
-                "--folder",
-                "--passphrase-file",
-                c.passphrase.toString());
     }
 
     /** Until the storage node has applied what the leader has, in its epoch. */
