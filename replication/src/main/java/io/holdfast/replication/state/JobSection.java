@@ -115,13 +115,18 @@ final class JobSection extends Section {
 
     /** The job that is forgotten next, when there are too many. It may be a few jobs off. */
     Optional<JobRecord> nextToForget() {
-        return toForget(2 * OLDEST_LOOKED_AT);
+        return toForget(2 * OLDEST_LOOKED_AT + surplus());
     }
 
-    /** The first that may go, among so many of the oldest and the surplus: pieces that stay at one site must not hide the jobs behind them. */
+    /** So many more are looked at: pieces that stay at one site must not hide the jobs behind them. */
+    private int surplus() {
+        return Math.max(0, byId.size() - ClusterState.MAX_JOBS);
+    }
+
+    /** The first that may go, among so many of the oldest. */
     private Optional<JobRecord> toForget(int oldest) {
         return byId.values()
-                .limit(oldest + Math.max(0, byId.size() - ClusterState.MAX_JOBS))
+                .limit(oldest)
                 .filter(job -> job.state() != JobState.OPEN)
                 .filter(job -> !job.isUnprotectedPiece())
                 .filter(job ->
@@ -326,7 +331,10 @@ final class JobSection extends Section {
 
     private void forgetOldJobs() {
         if (byId.size() > ClusterState.MAX_JOBS) {
-            toForget(OLDEST_LOOKED_AT).ifPresent(this::forget);
+            // Release 0.1 knows no surplus, and all nodes must forget alike. None of it follows
+            // a record that has one site, or an audit log.
+            boolean allKnow = all.view().hasOneSite() || all.journal.chain.size() > 0;
+            toForget(OLDEST_LOOKED_AT + (allKnow ? surplus() : 0)).ifPresent(this::forget);
         }
     }
 

@@ -118,6 +118,7 @@ class ClusterStateTest {
     @Test
     @Tag("slow")
     void piecesThatStayUnprotectedHoldNoLaterJob() {
+        done(new Command.DeedsNoted("l1", List.of(), false));
         for (int job = 100; job < ClusterState.MAX_JOBS + 1_000; job++) {
             done(opened(job));
             done(job < 200 ? completed(job) : failed(job));
@@ -127,6 +128,18 @@ class ClusterStateTest {
         assertThat(state.jobs().size()).isLessThan(ClusterState.MAX_JOBS + 101);
         assertThat(state.isForgotten(id(200))).as("or its piece is not shown protected").isTrue();
         assertThat(state.isForgotten(id(2_000))).isFalse();
+    }
+
+    /** Such a node applies the same entries, and must come to the same state. */
+    @Test
+    @Tag("slow")
+    void whileANodeMayRunTheFirstRelease_jobsAreForgottenAsThere() {
+        for (int job = 100; job < ClusterState.MAX_JOBS + 200; job++) {
+            done(opened(job));
+            done(job < 200 ? completed(job) : failed(job));
+        }
+        assertThat(state.jobs().size()).isGreaterThanOrEqualTo(ClusterState.MAX_JOBS + 100);
+        assertThat(state.job(id(200))).isPresent();
     }
 
     /** Whoever asks how old a client's newest good backup is must not depend on how many others ran since. */
