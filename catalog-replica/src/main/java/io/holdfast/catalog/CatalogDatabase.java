@@ -52,9 +52,6 @@ public final class CatalogDatabase implements AutoCloseable {
     /** Most entries of a batch, rows of a page. */
     public static final int MAX_BATCH = 1000;
 
-    /** A batch of so many entries may have more behind it. */
-    public static final int FULL_BATCH = 500;
-
     /** What a write passes through, in order: its lock is taken, its rows are there, they are durable. */
     public static final List<String> STEPS = List.of("locked", "written", "committed");
 
@@ -204,8 +201,7 @@ public final class CatalogDatabase implements AutoCloseable {
      * @param origin incarnation of that database
      * @param batch consecutive entries; those that were applied before are skipped
      * @param gate asked for each piece that is new here, in order. One that is not durable is waited for,
-     *     until a later one is: storages ship in order, so it was passed over, and is set aside. So are
-     *     those of one client that alone hold up a {@link #FULL_BATCH}
+     *     until a later entry can be applied; then it is set aside. So are many, or long ones, of one client
      * @return the cursor: all entries up to it are applied or set aside
      * @throws CatalogException.Refused a gap or a disordered batch; nothing applied
      * @throws CatalogException.Parked a piece is not durable here; what precedes it is applied

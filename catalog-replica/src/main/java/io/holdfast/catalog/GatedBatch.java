@@ -33,6 +33,9 @@ record GatedBatch(
      */
     private static final int LOOK_AHEAD = 50;
 
+    /** A longer batch may have been cut off for its length, which agents have a part in. */
+    private static final int LONG_BYTES = 2 << 20;
+
     /**
      * Asks the gate about each piece of a batch that is new here.
      *
@@ -76,16 +79,22 @@ record GatedBatch(
                 if (held.size() - ofFirst > LOOK_AHEAD) {
                     break;
                 }
-            } else if (held.isEmpty() || client.isPresent()) {
+            } else {
                 end = at;
             }
         }
-        if (fresh.size() >= CatalogDatabase.FULL_BATCH && held.size() == ofFirst) {
-            end = batch.size(); // else nobody would ever see what is behind it
+        if (end < batch.size()
+                && held.size() == ofFirst
+                && (ofFirst > LOOK_AHEAD || bytes(fresh) > LONG_BYTES)) {
+            end = batch.size(); // else nobody might ever see what is behind them
         }
         OutboxEntry waiting = end < batch.size() ? batch.get(end) : null;
         String why = waiting == null ? "" : held.getOrDefault(waiting.seq(), "");
         return new GatedBatch(batch.subList(0, end), held, again, waiting, why);
+    }
+
+    private static long bytes(List<OutboxEntry> entries) {
+        return entries.stream().mapToLong(e -> CatalogCodec.entry(e).getSerializedSize()).sum();
     }
 
     private static boolean isNewRow(CatalogChange change, Set<String> known) {

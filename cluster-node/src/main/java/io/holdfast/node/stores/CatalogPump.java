@@ -3,9 +3,9 @@ package io.holdfast.node.stores;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.catalog.CatalogChange;
 import io.holdfast.catalog.CatalogClient;
-import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.catalog.CatalogPage;
+import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.catalog.CatalogStatus;
 import io.holdfast.catalog.OutboxEntry;
@@ -14,6 +14,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.view.Needs.Fact;
+import io.holdfast.replication.state.Awaited;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogResource;
@@ -49,7 +50,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class CatalogPump {
     private static final Logger LOG = LoggerFactory.getLogger(CatalogPump.class);
-    private static final int BATCH = CatalogDatabase.FULL_BATCH;
+    private static final int BATCH = 500;
     private static final Duration RETRY = Duration.ofSeconds(1);
 
     /** Between two copies into a database whose site has not all the pieces yet. */
@@ -66,6 +67,9 @@ public final class CatalogPump {
 
     /** How far the entries behind those that are told to be aside were offered again: a batch each time, round and round. */
     private final Map<Way, Long> offered = new ConcurrentHashMap<>();
+
+    /** The revoked clients of which a database may still lack rows that its copy has left out. */
+    private final Map<Way, Set<UUID>> leftOut = new ConcurrentHashMap<>();
 
     private final CatalogSweep sweep;
     private final Duration sweepEvery;
@@ -163,8 +167,7 @@ public final class CatalogPump {
         Optional<String> wanted = only.filter(_ -> to.site() == Site.LOCAL);
         CatalogStatus source = from.status();
         CatalogStatus target = to.status();
-        List<CatalogStatus.Aside> waiting =
-                target.aside().stream().filter(a -> a.origin().equals(source.database())).toList();
+        List<CatalogStatus.Aside> waiting = asideOf(source, target);
         Way way = new Way(source.database(), to.endpoint());
         note(way, waiting);
         long applied = target.appliedSeq(source.database());
@@ -180,11 +183,12 @@ public final class CatalogPump {
                 // ever.
                 long after = Math.max(waiting.getLast().seq(), offered.getOrDefault(way, 0L));
                 int entries = Math.clamp(applied - after, 0, BATCH);
-                offered.put(way, after + entries < applied ? after + entries : 0);
                 if (entries > 0) {
                     CatalogClient.OutboxPage page = from.client().readOutbox(after, entries);
                     var _ = to.client().apply(page.database(), ownRows(wanted, page.entries()));
+                    after += page.entries().size();
                 }
+                offered.put(way, after < applied ? after : 0);
             }
         }
         if (!target.follows(source)) {
@@ -192,7 +196,9 @@ public final class CatalogPump {
                 return false;
             }
             applied = source.lastSeq();
+            leftOut.remove(way);
         }
+        boolean moves = applied < source.lastSeq();
         while (applied < source.lastSeq()) {
             CatalogClient.OutboxPage page = from.client().readOutbox(applied, BATCH);
             if (page.entries().isEmpty()) {
@@ -201,49 +207,60 @@ public final class CatalogPump {
             try {
                 applied = to.client().apply(page.database(), ownRows(wanted, page.entries()));
             } catch (RemoteException.Unavailable parked) {
-                if (!parked.fromServer() || !isGivenUp(page.entries(), source)) {
+                if (!parked.fromServer() || !isGivenUp(page.entries(), source, to.site())) {
                     throw parked;
                 }
                 break;
             }
         }
-        return listsAll(to, awaited(waiting));
+        if (isDue(List.of("left out", way), COPY)) {
+            copyLeftOut(from, to, way, wanted);
+        }
+        return listsAwaited(from, to, moves ? asideOf(source, to.status()) : waiting);
+    }
+
+    private static List<CatalogStatus.Aside> asideOf(CatalogStatus source, CatalogStatus target) {
+        return target.aside().stream().filter(a -> a.origin().equals(source.database())).toList();
     }
 
     /**
-     * Whether a database has a row of its own for each of these. No waiting makes two rows of one piece agree, and a client
-     * can bring them about: they are told, and keep nobody else from SYNC.
+     * Whether a database has a row of its own for each of these that is {@link Awaited}. No waiting makes two rows of one piece
+     * agree, and a client can bring them about: they are told, and keep nobody else from SYNC.
      */
-    private static boolean listsAll(End end, List<CatalogStatus.Aside> rows)
+    private boolean listsAwaited(End from, End to, List<CatalogStatus.Aside> rows)
             throws RemoteException {
+        if (rows.isEmpty()) {
+            return true;
+        }
+        ClusterState state = record.get();
+        Awaited awaited = new Awaited(state);
+        // What the record tells needs no call.
+        Set<UUID> givenUp =
+                piecesOf(
+                        state.unprotectedPieces().stream()
+                                .filter(job -> !awaited.includes(job))
+                                .toList());
         for (CatalogStatus.Aside row : rows) {
-            if (end.client().get(row.piece()).isEmpty()) {
+            if (!givenUp.contains(row.piece())
+                    && to.client().get(row.piece()).isEmpty()
+                    && from.client()
+                            .get(row.piece())
+                            .map(piece -> awaited.includes(piece.row().record(), to.site()))
+                            .orElse(true)) {
                 return false;
             }
         }
         return true;
     }
 
-    /** Without the rows of pieces that nobody waits for any more. */
-    private List<CatalogStatus.Aside> awaited(List<CatalogStatus.Aside> rows) {
-        Set<UUID> givenUp = rows.isEmpty() ? Set.of() : givenUp();
-        return rows.stream().filter(row -> !givenUp.contains(row.piece())).toList();
-    }
-
-    /** Whether a page is the end of its outbox, and has only rows of such pieces: no later one passes them over. */
-    private boolean isGivenUp(List<OutboxEntry> page, CatalogStatus source) {
-        Set<UUID> givenUp = givenUp();
+    /** Whether a page is the end of its outbox, and has only rows that are not awaited: no later entry passes them over. */
+    private boolean isGivenUp(List<OutboxEntry> page, CatalogStatus source, Site at) {
+        Awaited awaited = new Awaited(record.get());
         return page.getLast().seq() >= source.lastSeq()
                 && page.stream()
-                        .map(OutboxEntry::change)
-                        .allMatch(c -> c.written().isPresent() && givenUp.contains(c.piece()));
-    }
-
-    private Set<UUID> givenUp() {
-        ClusterState state = record.get();
-        Set<UUID> givenUp = new HashSet<>(piecesOf(state.unprotectedPieces()));
-        givenUp.removeAll(piecesOf(state.awaitedPieces()));
-        return givenUp;
+                        .map(entry -> entry.change().written())
+                        .allMatch(row ->
+                                row.isPresent() && !awaited.includes(row.get().record(), at));
     }
 
     private static Set<UUID> piecesOf(List<JobRecord> jobs) {
@@ -271,30 +288,64 @@ public final class CatalogPump {
                 .toList();
     }
 
-    /** Gives a database all that another one lists. @return whether it has it now */
+    private static CatalogFilter listed(Optional<String> only) {
+        return only.map(CatalogFilter.all()::ofOrigin).orElse(CatalogFilter.all()).withForgotten();
+    }
+
+    /**
+     * No outbox brings the rows that a copy has left out, and a new leader does not know which they are: it offers all rows of
+     * each revoked client, until none of them waits.
+     */
+    private void copyLeftOut(End from, End to, Way way, Optional<String> only)
+            throws RemoteException {
+        Set<UUID> clients = leftOut.get(way);
+        Set<UUID> still = new HashSet<>();
+        for (UUID client : clients == null ? new Awaited(record.get()).revokedClients() : clients) {
+            Optional<PageToken> next = Optional.empty();
+            do {
+                CatalogPage page = from.client().list(listed(only).ofClient(client), next, BATCH);
+                next = page.next();
+                if (!page.pieces().isEmpty()
+                        && to.client().copy(way.origin(), page.pieces(), OptionalLong.empty())
+                                > 0) {
+                    still.add(client);
+                }
+            } while (next.isPresent());
+        }
+        leftOut.put(way, still);
+    }
+
+    /** Gives a database all that another one lists, and is {@link Awaited}. @return whether it has it now */
     private boolean copy(End from, End to, CatalogStatus source, Optional<String> only)
             throws RemoteException {
         if (!isDue(List.of("copy", source.database(), to.endpoint()), COPY)) {
             return false;
         }
-        CatalogFilter filter =
-                only.map(CatalogFilter.all()::ofOrigin).orElse(CatalogFilter.all()).withForgotten();
+        Awaited awaited = new Awaited(record.get());
         Optional<PageToken> next = Optional.empty();
         long copied = 0;
         int waiting = 0;
         do {
-            CatalogPage page = from.client().list(filter, next, BATCH);
+            CatalogPage page = from.client().list(listed(only), next, BATCH);
             next = page.next();
+            List<CatalogPiece> wanted = new ArrayList<>();
+            List<CatalogPiece> others = new ArrayList<>();
+            for (CatalogPiece piece : page.pieces()) {
+                (awaited.includes(piece.row().record(), to.site()) ? wanted : others).add(piece);
+            }
+            if (!others.isEmpty()) {
+                var _ = to.client().copy(source.database(), others, OptionalLong.empty());
+            }
             boolean whole = next.isEmpty() && waiting == 0;
             waiting +=
                     to.client()
                             .copy(
                                     source.database(),
-                                    page.pieces(),
+                                    wanted,
                                     whole
                                             ? OptionalLong.of(source.lastSeq())
                                             : OptionalLong.empty());
-            copied += page.pieces().size();
+            copied += wanted.size();
         } while (next.isPresent());
         if (copied > 0) {
             LOG.info(

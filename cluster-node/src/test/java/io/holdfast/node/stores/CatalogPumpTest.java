@@ -15,6 +15,7 @@ import io.holdfast.catalog.CatalogRow;
 import io.holdfast.catalog.CatalogService;
 import io.holdfast.catalog.PieceGate;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.record.AllCatalogs;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.TestCluster;
@@ -113,7 +114,8 @@ class CatalogPumpTest {
                                 .listen(new InetSocketAddress(host, 0))
                                 .service(
                                         new CatalogService(
-                                                database, TestCluster.CLUSTER, guard, gate, alarms))
+                                                database, TestCluster.CLUSTER, guard, gate, alarms),
+                                        Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR))
                                 .start())
                         .port();
         return new Served(database, Endpoint.of(host, port));
@@ -279,6 +281,120 @@ class CatalogPumpTest {
         missing.clear();
         assertThat(pump.round()).isTrue();
         assertThat(dr.pieces()).contains(flood.piece(), piece(9));
+    }
+
+    /** A complete backup that the other site does not get. */
+    private JobRecord flood(int number) {
+        JobRecord job = cluster.complete(cluster.backup(TestCluster.CRIT, number));
+        missing.add(job.pieceHeader().orElseThrow());
+        return job;
+    }
+
+    @Test
+    void norDoesANewDatabase_whichGetsTheirRowsLater() throws Exception {
+        CatalogRow arrives = rowOf(flood(1));
+        JobRecord expires = flood(2);
+        UUID expired = rowOf(expires).piece();
+        Served main = local("main", 1);
+        main.record(arrives, rowOf(expires), row(8, "main"));
+        assertThat(pump.round()).isFalse();
+
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
+        pump = pumpOfANewLeader();
+        assertThat(pump.round()).isTrue();
+        main.record(row(9, "main", TestCluster.NONCRIT));
+        assertThat(pump.round()).isTrue();
+        assertThat(dr.pieces()).containsExactly(piece(9), piece(8));
+
+        missing.remove(arrives.header());
+        cluster.expire(expires);
+        var _ = main.database().forget(TestCluster.FIRST, expired, "expired");
+        assertThat(pumpOfANewLeader().round()).isTrue();
+        assertThat(dr.pieces()).contains(arrives.piece());
+        assertThat(dr.database().get(expired).orElseThrow().forgotten())
+                .as("or its expiry never ends")
+                .isPresent();
+    }
+
+    @Test
+    void aNewDatabaseWaitsForWhatIsShownProtected_alsoOfARevokedClient() throws Exception {
+        local("main", 1).record(rowOf(cluster.markProtected(flood(1))));
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
+        assertThat(pump.round()).isFalse();
+    }
+
+    @Test
+    void aTombstoneWaitsForNoRow() throws Exception {
+        Served main = local("main", 1);
+        main.record(row(8, "main", TestCluster.NONCRIT));
+        assertThat(pump.round()).isTrue();
+        main.record(rowOf(flood(1)));
+        var _ = main.database().forget(TestCluster.FIRST, piece(8), "expired");
+
+        assertThat(pump.round()).as("the row is set aside, and awaited").isFalse();
+
+        assertThat(dr.pieces()).isEmpty();
+    }
+
+    @Test
+    void aRevokedClientsRowIsNotAwaitedBeforeThoseOfAnotherCatalog() throws Exception {
+        local("main", 1);
+        local("second", 3);
+        assertThat(pump.round()).isTrue();
+        dr.record(rowOf(flood(1)), row(8, "second", TestCluster.NONCRIT));
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
+        var _ = pump.round();
+        assertThat(pump.round()).isTrue();
+    }
+
+    /** The site that was cut off had written the row, and not the end of the job. */
+    @Test
+    void norOneOfWhichTheRecordHasNoPiece() throws Exception {
+        Served main = local("main", 1);
+        assertThat(pump.round()).isTrue();
+        JobRecord open = cluster.backup(TestCluster.CRIT, 1);
+        CatalogRow row =
+                new CatalogRow(
+                        JobPlanner.row(cluster.lookup(), open, 1000, Map.of()),
+                        TestCluster.chunkId(1));
+        missing.add(row.header());
+        main.record(row);
+        assertThat(pump.round()).isFalse();
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
+        assertThat(pump.round()).isTrue();
+    }
+
+    /** It was enrolled anew. */
+    @Test
+    void aGoodRowBehindManyOfTheSameClientIsTaken() throws Exception {
+        Served main = local("main", 1);
+        assertThat(pump.round()).isTrue();
+        unshipped(main, "main", 1_000, 60);
+        main.record(row(1, "main", TestCluster.NONCRIT));
+        var _ = pump.round();
+
+        var _ = pumpOfANewLeader().round();
+
+        assertThat(dr.pieces()).containsExactly(piece(1));
+    }
+
+    /** A page of an outbox ends after some megabytes. */
+    @Test
+    void aFewLongRowsHoldUpNoOther() throws Exception {
+        Served main = local("main", 1);
+        assertThat(pump.round()).isTrue();
+        Map<String, String> fields = new TreeMap<>();
+        IntStream.range(0, 10).forEach(n -> fields.put("f" + n, "\u20ac".repeat(4_000)));
+        for (int n = 100; n < 140; n++) {
+            CatalogRow row = row(n, "main", TestCluster.NONCRIT);
+            missing.add(row.header());
+            main.record(new CatalogRow(row.record().with(1000, fields), row.header()));
+        }
+        main.record(row(1, "main"));
+
+        var _ = pump.round();
+
+        assertThat(dr.pieces()).containsExactly(piece(1));
     }
 
     @Test

@@ -10,14 +10,11 @@ import io.holdfast.replication.state.Reply.Refused;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Resource;
-import io.holdfast.standard.RevocationResource;
 import io.holdfast.standard.Site;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -205,36 +202,17 @@ public final class ClusterState {
         return lost.isEmpty() ? all : all.stream().filter(j -> !lost.contains(j.id())).toList();
     }
 
-    /**
-     * Of the {@link #unprotectedPieces}, those that SYNC and a planned move wait for: all but those whose agent was revoked since
-     * they began. A stolen one can write more than the other site takes, and expiring that takes a week.
-     */
+    /** Of the {@link #unprotectedPieces}, those that SYNC and a planned move wait for: see {@link Awaited}. */
     public List<JobRecord> awaitedPieces() {
         List<JobRecord> pieces = unprotectedPieces();
-        if (pieces.isEmpty()) {
-            return pieces;
-        }
-        BiPredicate<UUID, Long> revoked = revokedSince();
-        return pieces.stream()
-                .filter(job -> !revoked.test(job.client(), job.openedMicros()))
-                .toList();
+        return pieces.isEmpty()
+                ? pieces
+                : pieces.stream().filter(new Awaited(this)::includes).toList();
     }
 
     /** Tells of a client and a time, in epoch microseconds, whether its agents were revoked since. Reads all revocations once. */
     public BiPredicate<UUID, Long> revokedSince() {
-        Map<String, Long> until = new HashMap<>();
-        for (VersionedResource resource : resources(Resource.Type.REVOCATION)) {
-            RevocationResource.of(resource.resource())
-                    .line()
-                    .ifPresent(line ->
-                            line.subjects()
-                                    .forEach(subject ->
-                                            until.merge(
-                                                    subject,
-                                                    line.until().getEpochSecond(),
-                                                    Math::max)));
-        }
-        return (client, micros) -> micros / 1_000_000 <= until.getOrDefault("agent/" + client, -1L);
+        return new Awaited(this)::isRevokedSince;
     }
 
     /** The completed jobs whose pieces were lost with a storage. */
