@@ -17,7 +17,9 @@ import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.Pools;
 import io.holdfast.node.record.RecordView;
+import io.holdfast.node.view.Views;
 import io.holdfast.replication.pool.PoolStanding;
+import io.holdfast.replication.state.Awaited;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Expiry;
@@ -181,19 +183,11 @@ public final class StorageMoves {
                     "Give its node a working disk and start it again");
         }
         if (now.piecesMissing() != 0) {
-            throw refused(
-                    "The store at "
-                            + now.home().endpoint()
-                            + " lacks "
-                            + now.piecesMissing()
-                            + " of "
-                            + now.pieces()
-                            + " pieces",
-                    "They are on their way; see: holdfast storage list");
+            requireAwaited(lookup, device, home(lookup, move));
         }
         Endpoint home = lookup.at(device.storage(), home(lookup, move)).orElseThrow();
         Pools.at(lookup.state(), home).ifPresent(this::requireShares);
-        List<UUID> running =
+        List<JobRecord> running =
                 lookup.state().openJobs().stream()
                         .filter(j ->
                                 j.job().pairs().stream()
@@ -202,11 +196,14 @@ public final class StorageMoves {
                                                         || p.output()
                                                                 .endpoint()
                                                                 .equals(device.storage())))
-                        .map(JobRecord::id)
                         .toList();
         if (!running.isEmpty()) {
             throw refused(
-                    "Job " + running.getFirst() + " uses the store of site " + now.servedAt(),
+                    "Job %s of client %s uses the store of site %s"
+                            .formatted(
+                                    running.getFirst().id(),
+                                    Views.clientName(lookup.state(), running.getFirst().client()),
+                                    now.servedAt()),
                     "Wait until it has ended, or cancel it; see: holdfast jobs");
         }
         log.submit(
@@ -246,6 +243,41 @@ public final class StorageMoves {
         return among(frames(lookup.state(), move.lost()), home, true);
     }
 
+    private void requireAwaited(RecordView lookup, DeviceResource device, Site home) {
+        Endpoint store = lookup.at(device.storage(), home).orElseThrow();
+        List<CatalogRow> wanted = wanted(lookup, device, home);
+        Set<ChunkId> missing = missing(store, headers(wanted));
+        Optional<String> lacks = lacks(lookup.state(), wanted, missing, home);
+        if (lacks.isPresent()) {
+            throw refused(
+                    "The store at " + store + " lacks " + lacks.get(),
+                    "They are on their way; see: holdfast storage list. "
+                            + (home == Site.LOCAL
+                                    ? Awaited.ADVICE
+                                    : "What DR has no room for: holdfast expire --help"));
+        }
+    }
+
+    /** Which of the pieces that a store misses keep it from taking over, for people; empty when none does. */
+    static Optional<String> lacks(
+            ClusterState state, List<CatalogRow> wanted, Set<ChunkId> missing, Site home) {
+        Awaited awaited = new Awaited(state);
+        List<CatalogRecord> rows =
+                wanted.stream()
+                        .filter(row -> missing.contains(row.header()))
+                        .map(CatalogRow::record)
+                        .filter(row -> awaited.includes(row, home))
+                        .toList();
+        return rows.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        rows.size() + " of " + wanted.size() + " pieces: " + Awaited.whose(rows));
+    }
+
+    private static List<ChunkId> headers(List<CatalogRow> rows) {
+        return rows.stream().map(CatalogRow::header).toList();
+    }
+
     /** The PIECE frames of some jobs, also of those that are forgotten while the expiry of their piece is not. */
     static Map<UUID, ChunkId> frames(ClusterState state, List<UUID> jobs) {
         Map<UUID, ChunkId> frames = new LinkedHashMap<>();
@@ -273,7 +305,7 @@ public final class StorageMoves {
                 there.map(e -> store(home, e))
                         .orElseGet(() ->
                                 new StorageView.Store(home.word(), "no mapping", false, -1, -1));
-        List<ChunkId> wanted = count ? headers(lookup, device, home) : List.of();
+        List<ChunkId> wanted = count ? headers(wanted(lookup, device, home)) : List.of();
         return new StorageView(
                 device.name(),
                 device.storage().toString(),
@@ -305,14 +337,13 @@ public final class StorageMoves {
     }
 
     /** The pieces that a storage should have: all that are catalogued there, not lost, nor expired at its site. */
-    private List<ChunkId> headers(RecordView lookup, DeviceResource device, Site home) {
+    private List<CatalogRow> wanted(RecordView lookup, DeviceResource device, Site home) {
         Set<UUID> lost = lookup.state().lostPieces();
         return rows(lookup).stream()
                 .filter(row -> isAt(row.record().location(), device))
                 .filter(row -> jobOf(row).filter(lost::contains).isEmpty())
                 .filter(row ->
                         lookup.state().expiry(row.piece()).filter(e -> e.isAt(home)).isEmpty())
-                .map(CatalogRow::header)
                 .toList();
     }
 

@@ -11,6 +11,7 @@ import io.holdfast.node.record.Pools;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.replication.pool.Leveller;
 import io.holdfast.replication.ship.Scrub;
+import io.holdfast.replication.state.Awaited;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Expiry;
 import io.holdfast.replication.state.JobRecord;
@@ -125,7 +126,15 @@ public final class StoreCare implements AutoCloseable {
         if (!state.isSeeded()) {
             return Optional.empty();
         }
-        return Optional.of(pieces(state, own, site, JobRecord::isProtected));
+        return Optional.of(pieces(state, own, site, isProven(state, site)));
+    }
+
+    /** A store may have taken over without a revoked client's pieces: to fetch them could fill its disk. */
+    private static Predicate<JobRecord> isProven(ClusterState state, Site site) {
+        Awaited awaited = new Awaited(state);
+        return job ->
+                job.isProtected()
+                        && job.row().filter(row -> awaited.isLeftAtDr(row, site)).isEmpty();
     }
 
     /** As {@link #proven}, and the pieces that were made at this site: in a pool each member has a share of them. */
@@ -154,11 +163,11 @@ public final class StoreCare implements AutoCloseable {
                 state,
                 own,
                 site,
-                job ->
-                        job.isProtected()
-                                || job.stored()
+                isProven(state, site)
+                        .or(job ->
+                                job.stored()
                                         .filter(at -> at.incarnation().equals(store))
-                                        .isPresent());
+                                        .isPresent()));
     }
 
     private static Set<ChunkId> pieces(

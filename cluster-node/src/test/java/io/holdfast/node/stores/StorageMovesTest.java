@@ -2,6 +2,7 @@ package io.holdfast.node.stores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.catalog.CatalogRow;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Expiry;
@@ -13,12 +14,15 @@ import io.holdfast.standard.Site;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /** What is lost with a storage of the active site. */
 class StorageMovesTest {
+    private static final Endpoint STORAGE = Endpoint.parse(TestCluster.STORAGE);
+
     private final TestCluster local = TestCluster.create();
     private final JobRecord job =
             local.markProtected(local.complete(local.backup(TestCluster.CRIT, 1)));
@@ -42,6 +46,41 @@ class StorageMovesTest {
         assertThat(atStake(dr, this::location))
                 .isEqualTo(Map.of(job.id(), job.pieceHeader().orElseThrow()));
         assertThat(atStake(dr, _ -> Optional.empty())).as("another storage's").isEmpty();
+    }
+
+    /** What keeps the storage away while its store misses the piece of one job. */
+    private Optional<String> lacks(Site home, JobRecord missing) {
+        CatalogRow row =
+                new CatalogRow(missing.row().orElseThrow(), missing.pieceHeader().orElseThrow());
+        return StorageMoves.lacks(local.state(), List.of(row), Set.of(row.header()), home);
+    }
+
+    private JobRecord madeWhileServedAt(Site site) {
+        local.apply(new Command.StorageFailover(STORAGE, site, List.of(), "ada", "fire"));
+        return local.markProtected(local.complete(local.backup(TestCluster.CRIT, 2)));
+    }
+
+    @Test
+    void theWayHomeNamesAClientAndWaitsForNothingThatItWroteMeanwhileOnceItIsRevoked() {
+        JobRecord flood = madeWhileServedAt(Site.DR);
+        assertThat(lacks(Site.LOCAL, flood)).contains("1 of 1 pieces: 1 of client crit");
+
+        local.apply(local.revocation(TestCluster.CRIT));
+
+        assertThat(lacks(Site.LOCAL, flood)).isEmpty();
+        assertThat(lacks(Site.LOCAL, job)).as("its older backups had room there").isPresent();
+        local.apply(new Command.StorageFailback(STORAGE, List.of(), "ada"));
+        assertThat(StoreCare.proven(local.state(), STORAGE, Site.LOCAL))
+                .as("nor is the store called damaged")
+                .contains(Set.of(job.pieceHeader().orElseThrow()));
+    }
+
+    @Test
+    void theStoreOfDrNeedsAllThatIsShownProtected() {
+        local.switchover(new Epoch(2, Site.DR));
+        JobRecord flood = madeWhileServedAt(Site.LOCAL);
+        local.apply(local.revocation(TestCluster.CRIT));
+        assertThat(lacks(Site.DR, flood)).isPresent();
     }
 
     @Test
