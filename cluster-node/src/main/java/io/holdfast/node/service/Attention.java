@@ -21,7 +21,6 @@ import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.site.MachineReport;
 import io.holdfast.replication.site.SiteDescription;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.ReplState;
 import io.holdfast.replication.state.ReturnReport;
 import io.holdfast.replication.state.StorageMove;
@@ -32,7 +31,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -186,15 +184,7 @@ public final class Attention {
         }
         if (Set.of(ReplState.Mode.SYNC, ReplState.Mode.CATCHUP).contains(state.repl().mode())
                 && (active == site || watch.silentSince(active).isEmpty())) {
-            List<JobRecord> behind = state.unprotectedPieces();
-            behind.stream()
-                    .min(Comparator.comparingLong(JobRecord::endedMicros))
-                    .map(oldest ->
-                            new Fact.NotShipped(
-                                    behind.size(),
-                                    oldest.endedMicros(),
-                                    oldest.row().orElseThrow().clientName()))
-                    .ifPresent(facts::add);
+            Fact.NotShipped.of(state).ifPresent(facts::add);
         }
         if (role == SiteRole.FENCED || role == SiteRole.RECONCILING) {
             facts.add(

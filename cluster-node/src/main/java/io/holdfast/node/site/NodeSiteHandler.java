@@ -17,6 +17,7 @@ import io.holdfast.replication.site.RaftSiteHandler;
 import io.holdfast.replication.site.Recovered;
 import io.holdfast.replication.site.SiteAckSender;
 import io.holdfast.replication.site.SiteDescription;
+import io.holdfast.replication.state.Awaited;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.Tail;
 import io.holdfast.standard.CatalogRecord;
@@ -25,13 +26,13 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  * a revoked client are taken without, and stay unprotected until they have.
  */
 public final class NodeSiteHandler extends RaftSiteHandler {
+    /** Of the pieces that have not arrived; each costs a call. */
+    private static final int MOST_TOLD = 20;
+
     private final EpochGuard guard;
     private final SiteActions actions;
     private final ClusterLog log;
@@ -172,24 +176,26 @@ public final class NodeSiteHandler extends RaftSiteHandler {
     public Recovered recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws IOException {
         RecordView lookup = RecordView.in(log.state());
-        // A stolen client may have written more than this site will ever take.
-        BiPredicate<UUID, Long> revoked = lookup.state().revokedSince();
+        Awaited awaited = new Awaited(lookup.state());
+        List<CatalogRecord> lacking = new ArrayList<>();
         for (JobRecord job : jobs) {
             boolean known =
                     lookup.state().job(job.id()).filter(j -> j.state().isComplete()).isPresent();
-            if (!known
-                    && !revoked.test(job.client(), job.openedMicros())
+            if (lacking.size() < MOST_TOLD
+                    && !known
+                    && awaited.includes(job)
                     && !hasArrived(lookup, job)) {
-                throw new SubmitException.Unavailable(
-                        "Piece "
-                                + job.row().map(r -> r.piece().toString()).orElse("?")
-                                + " of job "
-                                + job.id()
-                                + " of client "
-                                + job.row().map(CatalogRecord::clientName).orElse("?")
-                                + " has not arrived yet.",
-                        null);
+                lacking.add(job.row().orElseThrow());
             }
+        }
+        if (!lacking.isEmpty()) {
+            throw new SubmitException.Unavailable(
+                    "Backups have not arrived yet, among them "
+                            + Awaited.whose(lacking)
+                            + ". "
+                            + Awaited.ADVICE
+                            + " (once more, if it was backed up there after its revocation)",
+                    null);
         }
         return super.recover(epoch, fromLineage, jobs);
     }

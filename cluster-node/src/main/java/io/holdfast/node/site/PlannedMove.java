@@ -6,6 +6,7 @@ import io.holdfast.node.jobs.Checkpoints;
 import io.holdfast.node.jobs.MoveLimits;
 import io.holdfast.node.record.ClusterRecord;
 import io.holdfast.node.record.RecordView;
+import io.holdfast.replication.state.Awaited;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Draining;
@@ -40,6 +41,7 @@ import org.jspecify.annotations.Nullable;
 public final class PlannedMove {
     private static final Duration LOOK = Duration.ofMillis(50);
     private static final Duration ASK_AGAIN = Duration.ofSeconds(1);
+    private static final int MOST_NAMED = 100;
 
     private static final String TAKEN_BACK =
             "the record does not wait for this switchover any more: another leader has taken it"
@@ -222,16 +224,29 @@ public final class PlannedMove {
         return now.isAfter(since.plus(limit));
     }
 
-    /** Whose complete backups the other site lacks, and how much they say that they have stored; the largest first. */
-    static String lacking(ClusterState state) {
+    /** What a planned move waits for, if for any piece, and what ends that: sentences to follow another one. */
+    static String waitsFor(ClusterState state) {
+        List<JobRecord> awaited = state.awaitedPieces();
+        if (!awaited.isEmpty()) {
+            return " Pieces not there: " + lacking(awaited) + ". " + Awaited.ADVICE;
+        }
+        return state.unprotectedPieces().isEmpty()
+                ? ""
+                : " Pieces of revoked clients count only while a node is silent or not upgraded: "
+                        + lacking(state.unprotectedPieces());
+    }
+
+    /** Whose backups these are, and how much they say that they have stored; the largest first. */
+    private static String lacking(List<JobRecord> jobs) {
         Map<String, LongSummaryStatistics> byClient = new TreeMap<>();
-        for (JobRecord job : state.awaitedPieces()) {
+        for (JobRecord job : jobs) {
             byClient.computeIfAbsent(
                             job.row().orElseThrow().clientName(), _ -> new LongSummaryStatistics())
                     .accept(job.totals().bytesStored());
         }
         return byClient.entrySet().stream()
                 .sorted(Comparator.comparingLong(client -> -client.getValue().getSum()))
+                .limit(MOST_NAMED)
                 .map(client ->
                         client.getValue().getCount()
                                 + " of client "

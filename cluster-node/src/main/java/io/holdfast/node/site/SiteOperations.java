@@ -329,7 +329,10 @@ public final class SiteOperations {
     void refused(String reason) {
         RunningMove now = current();
         if (now != null && !now.done.isDone()) {
-            fail(now, refusal(reason));
+            // A switchover is refused while the other site lacks too much.
+            boolean lags =
+                    controller().role().equals("ACTIVE") && !log.state().awaitedPieces().isEmpty();
+            fail(now, refusal(reason + (lags ? PlannedMove.waitsFor(log.state()) : "")));
         }
     }
 
@@ -393,12 +396,9 @@ public final class SiteOperations {
     }
 
     private String notLevel(RunningMove now) {
-        String lacking = PlannedMove.lacking(log.state());
         return "the other site did not draw level within "
                 + now.limits.barrier().toSeconds()
-                + " s"
-                + (lacking.isEmpty() ? "" : " (pieces not there: " + lacking + ")")
-                + "; the switchover is taken back, and epoch "
+                + " s; the switchover is taken back, and epoch "
                 + now.from
                 + " goes on"
                 + (now.stopped.isEmpty()
@@ -407,7 +407,8 @@ public final class SiteOperations {
                                 + now.stopped.size()
                                 + ")")
                 + ". Heal the way to the other site, or let the line carry the rest, then run"
-                + " switchover again; --barrier waits longer";
+                + " switchover again; --barrier waits longer."
+                + PlannedMove.waitsFor(log.state());
     }
 
     /** Whether the planned epoch is there: committed here, or seen active at the other site. */

@@ -7,6 +7,8 @@ import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.config.NodeStart;
 import io.holdfast.node.init.ClusterPlan;
 import io.holdfast.replication.site.MachineReport;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
@@ -14,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -151,8 +154,26 @@ public final class Needs {
         record Unanswered(String type, Endpoint endpoint, Site site, long sinceMicros)
                 implements Fact {}
 
-        /** Backups that have not reached the other site, though its nodes answer; the oldest of them ended then, and is that client's. */
-        record NotShipped(int pieces, long endedMicros, String client) implements Fact {}
+        /**
+         * Backups that have not reached the other site, though its nodes answer; the oldest of them ended then, and is that client's.
+         *
+         * @param awaited false when only those of revoked clients are left; until then these do not count, and hide no other
+         */
+        record NotShipped(int pieces, long endedMicros, String client, boolean awaited)
+                implements Fact {
+            public static Optional<NotShipped> of(ClusterState state) {
+                List<JobRecord> awaited = state.awaitedPieces();
+                List<JobRecord> behind = awaited.isEmpty() ? state.unprotectedPieces() : awaited;
+                return behind.stream()
+                        .min(Comparator.comparingLong(JobRecord::endedMicros))
+                        .map(oldest ->
+                                new NotShipped(
+                                        behind.size(),
+                                        oldest.endedMicros(),
+                                        oldest.row().orElseThrow().clientName(),
+                                        !awaited.isEmpty()));
+            }
+        }
 
         /** A store whose newest mark or sweep has failed, and why. */
         record CollectionFailed(Endpoint storage, Site site, String why) implements Fact {}
@@ -530,7 +551,10 @@ public final class Needs {
                                 + f.pieces()
                                 + (f.pieces() == 1 ? " backup has" : " backups have")
                                 + " not reached the other site, though its nodes answer; the oldest is of client "
-                                + f.client(),
+                                + f.client()
+                                + (f.awaited()
+                                        ? ". If that is stolen, revoke it: nothing waits for it then"
+                                        : ", which was revoked: nothing waits for them. Expire them to give them up"),
                         "holdfast storage list"));
     }
 

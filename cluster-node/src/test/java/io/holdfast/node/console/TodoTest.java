@@ -19,7 +19,7 @@ class TodoTest {
         List<Fact> facts =
                 List.of(
                         new Fact.AtRisk("ASYNC", 1, 2, 3, 4, true, Optional.of(Site.DR)),
-                        new Fact.NotShipped(2, 1, "db1"),
+                        new Fact.NotShipped(2, 1, "db1", true),
                         new Fact.Fenced(Site.LOCAL, "2.dr", Site.DR),
                         new Fact.Returned(Site.LOCAL, 2),
                         new Fact.Suspended("db1", 1, Site.DR),

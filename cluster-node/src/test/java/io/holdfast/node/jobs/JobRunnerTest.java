@@ -784,7 +784,8 @@ class JobRunnerTest {
                 new NodeSiteHandler(raft, guard, null, () -> status, null, log, peers);
         UUID lineage = UUID.randomUUID();
         assertThatThrownBy(() -> site.recover(TestCluster.FIRST, lineage, List.of(flood)))
-                .hasMessageContaining("of client crit has not arrived yet");
+                .hasMessageContaining("not arrived yet, among them 1 of client crit")
+                .hasMessageContaining("holdfast client revoke");
 
         log.submit(there.revocation(TestCluster.CRIT));
 

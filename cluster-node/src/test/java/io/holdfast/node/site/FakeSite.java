@@ -75,6 +75,7 @@ public final class FakeSite
     volatile boolean protectsAtOnce = true;
     volatile boolean inTime;
     volatile BooleanSupplier level = () -> true;
+    volatile boolean lagBounded = true;
     volatile Consumer<JobRecord> checkpoint = _ -> {};
     volatile boolean witnessLost;
     volatile Optional<IOException> noLineage = Optional.empty();
@@ -402,7 +403,7 @@ public final class FakeSite
 
     @Override
     public boolean lagBounded() {
-        return true;
+        return lagBounded;
     }
 
     @Override

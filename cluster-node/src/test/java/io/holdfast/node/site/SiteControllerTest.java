@@ -335,7 +335,25 @@ class SiteControllerTest {
         assertThatThrownBy(() -> moveWithoutDrain(local).get(30, TimeUnit.SECONDS))
                 .hasMessageContaining(
                         "not there: 2 of client noncrit, 500 B; 1 of client crit, 250 B")
-                .hasMessageContaining("--barrier");
+                .hasMessageContaining("--barrier")
+                .hasMessageContaining("holdfast client revoke");
+
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
+        cluster.apply(cluster.revocation(TestCluster.NONCRIT));
+        assertThat(PlannedMove.waitsFor(cluster.state()))
+                .contains("while a node is silent", "2 of client noncrit");
+    }
+
+    @Test
+    void soDoesOneThatIsRefusedAtOnce() throws Exception {
+        FakeSite local = inSync();
+        TestCluster cluster = TestCluster.create();
+        cluster.complete(cluster.backup(TestCluster.CRIT, 1));
+        local.state = cluster.state();
+        local.lagBounded = false;
+        assertThatThrownBy(() -> moveWithoutDrain(local).get(30, TimeUnit.SECONDS))
+                .hasMessageContaining("lag too far behind")
+                .hasMessageContaining("1 of client crit");
     }
 
     /** Another leader found it left behind: a job may begin at any time, so nothing is promised. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.node.api.MethodApi.Check;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.replication.site.MachineReport;
 import io.holdfast.standard.DeviceResource;
@@ -394,10 +395,28 @@ class NeedsTest {
 
     @Test
     void aBackupThatDoesNotArriveIsToldWhileReplicationIsInSync() {
-        List<Needs.Fact> facts = List.of(new Needs.Fact.NotShipped(21, 0, "db1"));
+        List<Needs.Fact> facts = List.of(new Needs.Fact.NotShipped(21, 0, "db1", true));
         assertThat(Needs.of(facts, 60_000_000)).isEmpty();
         assertThat(Needs.of(facts, Needs.micros(Needs.SHIPPED)).getFirst().what())
                 .contains("21 backups have not reached the other site", "of client db1");
+    }
+
+    private static String notShipped(TestCluster cluster) {
+        Fact fact = Fact.NotShipped.of(cluster.state()).orElseThrow();
+        return Needs.of(List.of(fact), cluster.now() + Needs.micros(Needs.SHIPPED))
+                .getFirst()
+                .what();
+    }
+
+    @Test
+    void aRevokedClientsBackupHidesNoOtherThatDoesNotArrive() {
+        TestCluster cluster = TestCluster.create();
+        cluster.complete(cluster.backup(TestCluster.CRIT, 1));
+        assertThat(notShipped(cluster)).contains("client crit", "revoke it");
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
+        assertThat(notShipped(cluster)).contains("client crit, which was revoked");
+        cluster.complete(cluster.backup(TestCluster.NONCRIT, 2));
+        assertThat(notShipped(cluster)).contains("1 backup has", "client noncrit");
     }
 
     @Test
