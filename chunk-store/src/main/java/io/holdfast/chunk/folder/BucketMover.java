@@ -142,7 +142,13 @@ public final class BucketMover {
         for (int pack : backlog.untold()) {
             waiting += maps.file(pack).toFile().length(); // without its map, a pack does not count
         }
-        return new BucketReport(trouble, waiting, backlog.storedBytes(), home.traffic());
+        Optional<Instant> since =
+                backlog.unsent(1).stream()
+                        .map(pack -> Path.of(home.local.packName(pack)).toFile().lastModified())
+                        .filter(millis -> millis > 0)
+                        .map(Instant::ofEpochMilli)
+                        .findFirst();
+        return new BucketReport(trouble, waiting, since, backlog.storedBytes(), home.traffic());
     }
 
     private void run() {

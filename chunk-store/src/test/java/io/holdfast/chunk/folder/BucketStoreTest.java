@@ -216,6 +216,15 @@ class BucketStoreTest {
     }
 
     @Test
+    void itTellsSinceWhenAPackWaitsThoughNothingFails() throws Exception {
+        put(first);
+        assertThat(mover().report().trouble()).isEmpty();
+        assertThat(mover().report().waitingSince()).isPresent();
+        flush();
+        assertThat(mover().report().waitingSince()).isEmpty();
+    }
+
+    @Test
     void allButReadingChunksGoesOnWhileTheBucketIsAway() throws Exception {
         ChunkId old = put(first);
         flush();

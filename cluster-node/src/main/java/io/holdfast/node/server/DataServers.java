@@ -74,7 +74,11 @@ final class DataServers {
         return new MachineReport.Bucket(
                 mover.settings().location().toString(),
                 report.trouble().map(BucketReport.Trouble::why).orElse(""),
-                report.trouble().map(trouble -> trouble.since().toEpochMilli() * 1_000).orElse(0L),
+                report.trouble()
+                        .map(BucketReport.Trouble::since)
+                        .or(report::waitingSince)
+                        .map(since -> since.toEpochMilli() * 1_000)
+                        .orElse(0L),
                 report.waitingBytes());
     }
 

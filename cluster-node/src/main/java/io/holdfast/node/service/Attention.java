@@ -13,6 +13,7 @@ import io.holdfast.node.record.RecordView;
 import io.holdfast.node.site.PeerWatch;
 import io.holdfast.node.site.SiteController;
 import io.holdfast.node.stores.Shipping;
+import io.holdfast.node.view.BucketNeeds;
 import io.holdfast.node.view.ClientFacts;
 import io.holdfast.node.view.GroupNeeds;
 import io.holdfast.node.view.Needs;
@@ -223,7 +224,8 @@ public final class Attention {
                 RecordView.in(state).devices().stream()
                         .filter(device -> device.storage().host().equals(node.host()))
                         .filter(_ -> node.roles().contains(NodeConfig.STORAGE))
-                        .toList());
+                        .toList(),
+                report.bucket().flatMap(bucket -> BucketNeeds.heaviest(state, bucket)));
     }
 
     /** Every node's disks, clock and certificates, and whether it is there. */

@@ -4,13 +4,41 @@ import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.replication.site.MachineReport;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.DeviceResource;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** The rules of {@link Needs} for a store and its bucket. Pure. */
-final class BucketNeeds {
+public final class BucketNeeds {
+    /** From when on people are told of a pack that waits, though nothing fails. */
+    private static final Duration SLOW = Duration.ofHours(6);
+
     private BucketNeeds() {}
+
+    /** The client whose backups have stored most since a bucket's oldest pack waits, if that is half of what waits. */
+    public static Optional<String> heaviest(ClusterState state, MachineReport.Bucket bucket) {
+        if (bucket.sinceMicros() == 0) {
+            return Optional.empty();
+        }
+        return state.jobs().stream()
+                .filter(job ->
+                        job.kind().equals("backup") && job.endedMicros() >= bucket.sinceMicros())
+                .collect(
+                        Collectors.groupingBy(
+                                JobRecord::client,
+                                Collectors.summingDouble(job -> job.totals().bytesStored())))
+                .entrySet()
+                .stream()
+                .max(Map.Entry.comparingByValue())
+                .filter(most -> most.getValue() * 2 >= bucket.waitingBytes())
+                .map(most -> Views.clientName(state, most.getKey()));
+    }
 
     static List<Need> of(Fact.Bucket f, long nowMicros) {
         List<Need> needs = new ArrayList<>();
@@ -18,6 +46,10 @@ final class BucketNeeds {
                 .filter(bucket -> !bucket.trouble().isEmpty())
                 .filter(bucket -> nowMicros - bucket.sinceMicros() >= Needs.micros(Needs.SILENT))
                 .ifPresent(bucket -> needs.add(behind(f.node(), bucket)));
+        f.bucket()
+                .filter(bucket -> bucket.trouble().isEmpty() && bucket.sinceMicros() > 0)
+                .filter(bucket -> nowMicros - bucket.sinceMicros() >= Needs.micros(SLOW))
+                .ifPresent(bucket -> needs.add(slow(f, bucket)));
         String location = f.bucket().map(MachineReport.Bucket::location).orElse("");
         for (DeviceResource device : f.devices()) {
             if (device.bucket().filter(wanted -> !wanted.toString().equals(location)).isPresent()) {
@@ -38,6 +70,24 @@ final class BucketNeeds {
                                 bucket.trouble(),
                                 Sizes.of(bucket.waitingBytes())),
                 "holdfast storage attach --help");
+    }
+
+    private static Need slow(Fact.Bucket f, MachineReport.Bucket bucket) {
+        return new Need(
+                "bucket",
+                "node " + f.node(),
+                "The bucket of node %s is not kept up since %s: more is written than its line carries. Nothing is lost: %s wait on the node's disk, and all later backups behind them%s"
+                        .formatted(
+                                f.node(),
+                                Needs.time(bucket.sinceMicros()),
+                                Sizes.of(bucket.waitingBytes()),
+                                f.heaviest()
+                                        .map(client ->
+                                                ". Client "
+                                                        + client
+                                                        + " has written most since; a quota bounds that")
+                                        .orElse("")),
+                "holdfast jobs");
     }
 
     private static Need elsewhere(String node, DeviceResource device, String location) {

@@ -209,9 +209,12 @@ public final class Needs {
         /** A disk below a node's folders. */
         record Disk(String node, MachineReport.Disk disk) implements Fact {}
 
-        /** The bucket of a node's store, if it has one, and the devices that the store serves. */
+        /** The bucket of a node's store, if it has one, the devices that the store serves, and the client that has written most of what waits. */
         record Bucket(
-                String node, Optional<MachineReport.Bucket> bucket, List<DeviceResource> devices)
+                String node,
+                Optional<MachineReport.Bucket> bucket,
+                List<DeviceResource> devices,
+                Optional<String> heaviest)
                 implements Fact {}
 
         /** Chunks in the index of a node's store, and how many more clients may add before its memory is full. */

@@ -50,7 +50,8 @@ class NeedsTest {
         return new Fact.Bucket(
                 "l1",
                 Optional.of(new MachineReport.Bucket("s3://backups/l1", trouble, at(since), 5_000)),
-                List.of(devices));
+                List.of(devices),
+                Optional.of("crit"));
     }
 
     @Test
@@ -62,6 +63,25 @@ class NeedsTest {
     }
 
     @Test
+    void aBucketThatIsHoursBehindAndWhoHasWrittenThat() {
+        assertThat(need(bucket("", "2026-03-04T06:00:00Z")).line())
+                .contains("since 2026-03-04T06:00:00Z", "Client crit has written");
+        TestCluster cluster = TestCluster.create();
+        cluster.complete(cluster.backup(TestCluster.NONCRIT, 1));
+        cluster.complete(cluster.backup(TestCluster.NONCRIT, 2));
+        long since = cluster.now() + 1;
+        cluster.complete(cluster.backup(TestCluster.CRIT, 3));
+        assertThat(
+                        BucketNeeds.heaviest(
+                                cluster.state(), new MachineReport.Bucket("", "", since, 400)))
+                .contains("crit");
+        assertThat(
+                        BucketNeeds.heaviest(
+                                cluster.state(), new MachineReport.Bucket("", "", since, 4_000)))
+                .isEmpty();
+    }
+
+    @Test
     void aDeviceThatNamesABucketWhichItsNodeDoesNotHave() {
         Endpoint storage = Endpoint.parse("10.0.0.1:6543");
         DeviceResource here = new DeviceResource("cloud", "10.0.0.2", storage, "s3://backups/l1/");
@@ -70,7 +90,10 @@ class NeedsTest {
         assertThat(need(bucket("", "2026-03-04T11:00:00Z", here, other)).line())
                 .startsWith(
                         "Device far is to be in s3://other, but node l1 keeps its backups in s3://backups/l1");
-        assertThat(need(new Fact.Bucket("l1", Optional.empty(), List.of(here))).line())
+        assertThat(
+                        need(new Fact.Bucket(
+                                        "l1", Optional.empty(), List.of(here), Optional.empty()))
+                                .line())
                 .contains("on its disk", "Next: holdfast storage attach s3://backups/l1 --config");
     }
 

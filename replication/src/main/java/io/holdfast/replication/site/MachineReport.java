@@ -44,7 +44,7 @@ public record MachineReport(
      *
      * @param location as in {@code s3://bucket/prefix}
      * @param trouble why the store cannot bring it up to date; empty while it can
-     * @param sinceMicros since when it cannot
+     * @param sinceMicros since when it cannot; while it can, since when its oldest full pack waits, or 0
      * @param waitingBytes that are on the store's disk alone
      */
     public record Bucket(String location, String trouble, long sinceMicros, long waitingBytes) {
