@@ -6,6 +6,7 @@ import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.replication.raft.Written;
+import io.holdfast.replication.state.Awaited;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
@@ -13,6 +14,7 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -88,20 +90,24 @@ public final class Protector {
                 return 0;
             }
         }
-        Site active = state.epoch().site();
-        List<JobRecord> there = stored(lookup, waiting, active.peer());
-        // A piece that the other site had taken before it was lost may be there only.
-        Set<JobRecord> here =
-                Set.copyOf(
-                        stored(
-                                lookup,
-                                there.stream().filter(job -> job.epoch().site() != active).toList(),
-                                active));
-        return there.stream()
-                .filter(job -> job.epoch().site() == active || here.contains(job))
+        return whereNeeded(lookup, waiting).stream()
                 .gather(Gatherers.mapConcurrent(AT_ONCE, job -> mark(lookup, job)))
                 .mapToInt(marked -> marked ? 1 : 0)
                 .sum();
+    }
+
+    /**
+     * Those whose pieces the stores have. A piece that the other site had taken before it was lost may be there only; so may a
+     * revoked client's, without which a storage has come home.
+     */
+    List<JobRecord> whereNeeded(RecordView lookup, List<JobRecord> waiting) {
+        Site active = lookup.state().epoch().site();
+        Awaited awaited = new Awaited(lookup.state());
+        Predicate<JobRecord> isHere = job -> job.epoch().site() == active && awaited.includes(job);
+        List<JobRecord> there = stored(lookup, waiting, active.peer());
+        Set<JobRecord> found =
+                Set.copyOf(stored(lookup, there.stream().filter(isHere.negate()).toList(), active));
+        return there.stream().filter(isHere.or(found::contains)).toList();
     }
 
     /** Marks a piece that the stores have, if the catalogs list it. */
@@ -113,8 +119,17 @@ public final class Protector {
                 return false;
             }
             marks.asked(job.id());
+            // A revocation can take a mark away; the next one is no repetition.
+            int revocations = lookup.state().resources(Resource.Type.REVOCATION).size();
             String operation =
-                    "protected/" + lookup.mbr().revision() + "/" + job.epoch() + "/" + job.id();
+                    "protected/"
+                            + lookup.mbr().revision()
+                            + "/"
+                            + revocations
+                            + "/"
+                            + job.epoch()
+                            + "/"
+                            + job.id();
             Written written =
                     log.submit(
                             new Command.ProtectedMark(job.id()),

@@ -4,10 +4,15 @@ import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.node.jobs.AgentWords;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.record.RecordView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.JobTotals;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.FormatException;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -94,6 +99,50 @@ public final class PieceRows {
                         new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow()))
                 .filter(row -> !seen.contains(row.piece()))
                 .toList();
+    }
+
+    /** The job of a listed piece, as the record should have it: complete, and not protected. Empty without its id or its client. */
+    public static Optional<JobRecord> jobOf(ClusterState state, CatalogRow listed, String message) {
+        CatalogRecord row = listed.record();
+        Optional<UUID> id = RecordView.uuid(row.optional().getOrDefault("job", ""));
+        Optional<JobRecord> known = id.flatMap(state::job);
+        return known.map(JobRecord::job)
+                .or(() ->
+                        id.flatMap(job ->
+                                RecordView.in(state)
+                                        .client(row.client())
+                                        .map(client ->
+                                                JobPlanner.backupOf(row, client.view(), job))))
+                .map(job ->
+                        new JobRecord(
+                                job,
+                                "backup",
+                                row.client(),
+                                known.map(JobRecord::level)
+                                        .orElseGet(() ->
+                                                row.type().substring(row.type().indexOf('/') + 1)),
+                                known.map(JobRecord::epoch).orElseGet(() -> epochOf(state, row)),
+                                known.map(JobRecord::openedMicros).orElse(row.backupTimeMicros()),
+                                JobState.COMPLETE_WITH_WARNINGS,
+                                known.map(JobRecord::endedMicros).orElse(row.backupTimeMicros()),
+                                Optional.of(row),
+                                Optional.of(listed.header()),
+                                new JobTotals(files(row), 0, row.sizeBytes(), 0, 0, 0, 1),
+                                message,
+                                Optional.empty(),
+                                0,
+                                true,
+                                0,
+                                known.flatMap(JobRecord::continues),
+                                known.flatMap(JobRecord::continuedBy)));
+    }
+
+    private static Epoch epochOf(ClusterState state, CatalogRecord row) {
+        try {
+            return Epoch.parse(row.optional().getOrDefault("epoch", ""));
+        } catch (FormatException e) {
+            return state.epoch();
+        }
     }
 
     /** How many files a row tells of; 0 where that is no number: an agent may have written anything. */

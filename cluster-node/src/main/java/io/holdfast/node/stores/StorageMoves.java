@@ -247,15 +247,33 @@ public final class StorageMoves {
         Endpoint store = lookup.at(device.storage(), home).orElseThrow();
         List<CatalogRow> wanted = wanted(lookup, device, home);
         Set<ChunkId> missing = missing(store, headers(wanted));
-        Optional<String> lacks = lacks(lookup.state(), wanted, missing, home);
+        if (home == Site.DR) {
+            remember(wanted.stream().filter(row -> missing.contains(row.header())).toList());
+        }
+        Optional<String> lacks = lacks(log.state(), wanted, missing, home);
         if (lacks.isPresent()) {
             throw refused(
                     "The store at " + store + " lacks " + lacks.get(),
-                    "They are on their way; see: holdfast storage list. "
-                            + (home == Site.LOCAL
-                                    ? Awaited.ADVICE
-                                    : "What DR has no room for: holdfast expire --help"));
+                    "They are on their way; see: holdfast storage list. " + Awaited.ADVICE);
         }
+    }
+
+    /** A job that is forgotten counts as protected: those of a revoked client's pieces that DR never had come back, without the mark. */
+    private void remember(List<CatalogRow> notAtDr) {
+        ClusterState state = log.state();
+        Awaited awaited = new Awaited(state);
+        notAtDr.stream()
+                .filter(row -> awaited.isLeftElsewhere(row.record(), Site.DR))
+                .filter(row ->
+                        state.expiry(row.piece()).isEmpty()
+                                && jobOf(row).flatMap(log.state()::job).isEmpty())
+                .flatMap(row ->
+                        PieceRows.jobOf(
+                                state,
+                                row,
+                                "Stored at site local while the store of DR was lost; its report is forgotten.")
+                                .stream())
+                .forEach(job -> log.submit(new Command.PieceRecovered(job, log.lineage())));
     }
 
     /** Which of the pieces that a store misses keep it from taking over, for people; empty when none does. */

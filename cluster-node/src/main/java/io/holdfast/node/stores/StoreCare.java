@@ -142,11 +142,17 @@ public final class StoreCare implements AutoCloseable {
         if (!state.isSeeded()) {
             return Set.of();
         }
+        Awaited awaited = new Awaited(state);
         return pieces(
                 state,
                 own,
                 site,
-                job -> job.isProtected() || job.isUnprotectedPiece() && job.epoch().site() == site);
+                isProven(state, site)
+                        .or(job ->
+                                job.isUnprotectedPiece()
+                                        && job.epoch().site() == site
+                                        && !awaited.isLeftElsewhere(
+                                                job.row().orElseThrow(), site)));
     }
 
     /**

@@ -339,7 +339,7 @@ public final class TestCluster {
                 "holdfast-revocation-1 %s %s agent/%s signature"
                         .formatted(CLUSTER, Instant.ofEpochSecond(now() / SECOND), client);
         return new Command.PutResource(
-                new RevocationResource("of " + client, signed, "ada", "")
+                new RevocationResource("of " + client + " at " + now(), signed, "ada", "")
                         .toResource(
                                 UUID.nameUUIDFromBytes(signed.getBytes(StandardCharsets.UTF_8))),
                 Command.NEW);

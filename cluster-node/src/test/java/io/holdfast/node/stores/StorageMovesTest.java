@@ -80,7 +80,29 @@ class StorageMovesTest {
         local.switchover(new Epoch(2, Site.DR));
         JobRecord flood = madeWhileServedAt(Site.LOCAL);
         local.apply(local.revocation(TestCluster.CRIT));
-        assertThat(lacks(Site.DR, flood)).isPresent();
+        assertThat(lacks(Site.DR, flood))
+                .as("a node of the first release would keep the mark")
+                .isPresent();
+
+        local.apply(new Command.DeedsNoted("l1", List.of(), false));
+        local.apply(local.revocation(TestCluster.CRIT));
+
+        assertThat(local.job(flood.id()).isProtected()).isFalse();
+        assertThat(lacks(Site.DR, flood)).isEmpty();
+        assertThat(lacks(Site.DR, job)).isPresent();
+        Endpoint atDr = local.lookup().at(STORAGE, Site.DR).orElseThrow();
+        assertThat(StoreCare.stored(local.state(), atDr, Site.DR))
+                .containsExactly(job.pieceHeader().orElseThrow());
+    }
+
+    @Test
+    void aPoolWhoseMemberLeavesDoesNotMissWhatARevokedClientWroteAtDr() {
+        var _ = madeWhileServedAt(Site.DR);
+        var _ = local.complete(local.backup(TestCluster.CRIT, 3));
+        assertThat(StoreCare.stored(local.state(), STORAGE, Site.LOCAL)).hasSize(3);
+        local.apply(local.revocation(TestCluster.CRIT));
+        assertThat(StoreCare.stored(local.state(), STORAGE, Site.LOCAL))
+                .containsExactly(job.pieceHeader().orElseThrow());
     }
 
     @Test

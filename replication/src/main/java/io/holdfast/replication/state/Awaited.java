@@ -55,7 +55,8 @@ public final class Awaited {
         return Set.copyOf(until.keySet());
     }
 
-    boolean isRevokedSince(UUID client, long micros) {
+    /** Whether a client was revoked since a time, in epoch microseconds. */
+    public boolean isRevokedSince(UUID client, long micros) {
         return micros / 1_000_000 <= until.getOrDefault(client, -1L);
     }
 
@@ -80,15 +81,19 @@ public final class Awaited {
     }
 
     /**
-     * Whether it is a revoked client's piece that went to DR's store while the local one was lost, and the local site is
-     * asked about. Never the reverse: DR must have all that is shown DR_PROTECTED.
+     * Whether it is {@link #isLeftElsewhere} and the local site is asked about. Never the reverse: DR must have all that is shown
+     * DR_PROTECTED, so there such a piece loses its mark instead.
      */
     public boolean isLeftAtDr(CatalogRecord row, Site at) {
+        return at == Site.LOCAL && isLeftElsewhere(row, at);
+    }
+
+    /** Whether it is a revoked client's piece that went to the other site's store while that of this one was lost. */
+    public boolean isLeftElsewhere(CatalogRecord row, Site at) {
         long began = row.backupTimeMicros();
-        return at == Site.LOCAL
-                && isRevokedSince(row.client(), began)
+        return isRevokedSince(row.client(), began)
                 && state.storageMoves().stream()
-                        .filter(move -> move.servedAt() == Site.DR && move.sinceMicros() <= began)
+                        .filter(move -> move.servedAt() != at && move.sinceMicros() <= began)
                         .filter(move -> move.isActive() || began <= move.overMicros())
                         .anyMatch(move ->
                                 move.storage().equals(Identifier.parse(row.location()).endpoint()));

@@ -7,6 +7,7 @@ import io.holdfast.replication.state.Reply.Code;
 import io.holdfast.replication.state.Reply.Done;
 import io.holdfast.replication.state.Reply.Refused;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -267,6 +268,36 @@ final class JobSection extends Section {
         return new Done(0);
     }
 
+    /**
+     * After a revocation. What went to the local store in the place of DR's was marked without DR; of a revoked client it is not
+     * protected before DR is seen to have it, and so the way home need not wait for it.
+     */
+    void revoked() {
+        if (!allKnow()
+                || all.storages
+                        .moves
+                        .values()
+                        .noneMatch(move -> move.isActive() && move.servedAt() == Site.LOCAL)) {
+            return;
+        }
+        Awaited awaited = new Awaited(all.view());
+        for (JobRecord job : byId.list()) {
+            if (job.isProtected()
+                    && !job.isExpired()
+                    && job.row()
+                            .filter(row -> !all.lifetime.expiries.containsKey(row.piece()))
+                            .filter(row -> awaited.isLeftElsewhere(row, Site.DR))
+                            .isPresent()) {
+                put(job.protectedAt(0));
+            }
+        }
+    }
+
+    /** All nodes must apply alike. None of release 0.1 follows a record that has one site, or an audit log. */
+    private boolean allKnow() {
+        return all.view().hasOneSite() || all.journal.chain.size() > 0;
+    }
+
     Reply recovered(Command.PieceRecovered c) {
         JobRecord theirs = c.job();
         if (!theirs.state().isComplete() || theirs.row().isEmpty()) {
@@ -331,10 +362,8 @@ final class JobSection extends Section {
 
     private void forgetOldJobs() {
         if (byId.size() > ClusterState.MAX_JOBS) {
-            // Release 0.1 knows no surplus, and all nodes must forget alike. None of it follows
-            // a record that has one site, or an audit log.
-            boolean allKnow = all.view().hasOneSite() || all.journal.chain.size() > 0;
-            toForget(OLDEST_LOOKED_AT + (allKnow ? surplus() : 0)).ifPresent(this::forget);
+            // Release 0.1 knows no surplus.
+            toForget(OLDEST_LOOKED_AT + (allKnow() ? surplus() : 0)).ifPresent(this::forget);
         }
     }
 

@@ -242,6 +242,9 @@ final class ResourceSection extends Section {
         }
         all.alerts.written(resource);
         all.tell(new RecordEvent.ResourceWritten(old.map(VersionedResource::resource), resource));
+        if (resource.type() == Resource.Type.REVOCATION) {
+            all.jobs.revoked();
+        }
         return new Done(version + 1);
     }
 

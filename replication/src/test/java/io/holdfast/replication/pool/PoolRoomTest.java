@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -92,6 +93,23 @@ class PoolRoomTest {
         assertThat(b.leveller.sentences()).isEmpty();
         assertThat(pool.at("a").leveller.isSound()).isTrue();
         assertThat(pool.holds(flood)).isTrue();
+    }
+
+    /** The way home of a storage asks this. */
+    @Test
+    void aPieceWithoutRoomIsADoubtUntilItsClientIsRevoked() throws IOException {
+        withoutB(flood);
+        pool.settle();
+        assertThat(doubts()).containsExactly("storage b of the pool, which lacks chunks");
+        pool.revoked.add(PieceHeader.parse(flood.header()).record().client());
+        pool.settle();
+        assertThat(doubts()).isEmpty();
+    }
+
+    private List<String> doubts() {
+        return PoolStanding.doubts(
+                pool.record,
+                Map.of("a", pool.at("a").leveller.standing(), "b", b.leveller.standing()));
     }
 
     @Test
