@@ -129,7 +129,10 @@ record Danger(String what, List<String> harm, List<String> details, String reaso
                                             .toList()));
         }
         if (request.unlistedOf() != null) {
-            what.add("all pieces of " + request.unlistedOf() + " that no catalog lists");
+            what.add(
+                    "all pieces of "
+                            + request.unlistedOf()
+                            + " that the active site does not list");
         }
         return new Danger(
                 "expire " + String.join(", and ", what),

@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
             "For a week (undeleteSeconds in node.yml) it can be taken back: holdfast undelete. Then"
                     + " they can be restored no more, and what they alone needed is deleted at each"
                     + " site.",
-            "--client ends what a client has left in the stores and no catalog lists, once the record has forgotten its job. Where a catalog has lost rows, these are backups: rebuild it first."
+            "--client ends what a client has left in the stores and no catalog of either site lists, where the record has not got its job. Where all catalogs have lost rows, these are backups: rebuild one first. Of a revoked client it also ends the backups that only the passive site has."
         },
         footer = {
             "",
@@ -34,7 +34,8 @@ final class ExpireCommand extends ApiCommand {
     @Option(
             names = "--client",
             paramLabel = "CLIENT",
-            description = "Also its pieces that no catalog lists, at most 1,000 at a time.")
+            description =
+                    "Also its pieces that the active site does not list, at most 1,000 at a time.")
     private @Nullable String client;
 
     @Mixin private Confirmation confirmation = new Confirmation();
@@ -55,7 +56,7 @@ final class ExpireCommand extends ApiCommand {
                         : (pieces.isEmpty() ? "All" : named + ", and all")
                                 + " pieces of client "
                                 + client
-                                + " that no catalog lists are";
+                                + " that the active site does not list are";
         confirmation.require(cluster.context().name(), what + " to expire.", output);
         Saved<List<ExpiryView>> saved =
                 cluster.write(api ->

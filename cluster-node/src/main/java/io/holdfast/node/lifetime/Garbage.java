@@ -28,6 +28,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,6 +74,7 @@ public final class Garbage {
     private final Map<UUID, Long> absentSince = new HashMap<>();
     private final Silences silences = new Silences("storage");
     private long lastRetention;
+    private List<Number> lastWaited = List.of();
     private volatile Waits waits = new Waits(0, List.of());
 
     private record Waits(long atMicros, List<Fact> facts) {}
@@ -270,12 +272,19 @@ public final class Garbage {
 
     private void expireDue(boolean now, List<Seen> seen) throws InterruptedException {
         long time = collectors.nowMicros();
-        if (!now && Math.abs(time - lastRetention) < micros(every)) {
+        // Both end a wait in which nothing was swept: first the record must take in what is listed.
+        List<Number> waited =
+                List.of(
+                        log.state().resources(Resource.Type.REVOCATION).size(),
+                        log.state().forcedMicros());
+        boolean trusted = clockTrusted(seen);
+        boolean isNews = trusted && !waited.equals(lastWaited);
+        if (!now && !isNews && Math.abs(time - lastRetention) < micros(every)) {
             return;
         }
         lastRetention = time;
-        boolean trusted = clockTrusted(seen);
         if (trusted) {
+            lastWaited = waited;
             lifetimes.endDue(time);
             var _ = lifetimes.expireDue(time, true, this::holding);
         } else {

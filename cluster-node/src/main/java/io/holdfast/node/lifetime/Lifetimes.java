@@ -3,7 +3,6 @@ package io.holdfast.node.lifetime;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.gc.SiteRetentionPlan;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.EndingView;
@@ -42,6 +41,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -87,6 +87,19 @@ public final class Lifetimes {
     /** Whether the piece of a PIECE frame has expired at a site, as far as a state says. */
     public static boolean isExpired(ClusterState state, ChunkId header, Site site) {
         return state.expiries().stream().anyMatch(e -> e.header().equals(header) && e.isAt(site));
+    }
+
+    /** Whether the catalog of a site in this role takes a row without its piece, since that has expired. */
+    public static boolean isListedWithout(
+            ClusterState state, ChunkId header, Site site, String role) {
+        return role.equals("STANDBY") && isExpired(state, header, site)
+                // A piece that only the passive site has: its tombstone is written here.
+                || role.equals("ACTIVE")
+                        && state.expiries().stream()
+                                .anyMatch(e ->
+                                        e.header().equals(header)
+                                                && e.isEverywhere()
+                                                && !e.isUnlisted());
     }
 
     /** Which of some pieces a site's stores hold whole, as they answer now; what does not answer holds none. */
@@ -284,11 +297,13 @@ public final class Lifetimes {
                         .add(ending.piece().get());
             }
         }
-        pieces.forEach((who, all) -> submit(all, who, Optional.empty()));
+        pieces.forEach((who, all) ->
+                submit(UnlistedPieces.stillToEnd(log, peers, all), who, Optional.empty()));
     }
 
     /** Proposes the expiry of what retention lets go. @return how many expired, at one site or both */
     int expireDue(long nowMicros, boolean clockTrusted, Stores stores) throws InterruptedException {
+        ListedPieces.adoptPassive(log, peers);
         int count = 0;
         // A piece that is not seen displaces none: without a silent catalog, retention keeps more.
         var parts = Catalogs.piecesInParts(peers, RecordView.in(log.state()), 20_000);
@@ -444,9 +459,16 @@ public final class Lifetimes {
         }
         String client = request.unlistedOf();
         if (client != null) {
-            List<PieceHeader> found =
+            UnlistedPieces.Found found =
                     UnlistedPieces.find(peers, lookup, lookup.client(client).id());
-            UnlistedPieces.toEnd(found, log.state(), nowMicros(), "unlisted, " + why).stream()
+            ClusterState state = log.state();
+            Stream.concat(
+                            UnlistedPieces.toEnd(
+                                    found.frames(), state, nowMicros(), "unlisted, " + why)
+                                    .stream(),
+                            UnlistedPieces.givenUp(found.elsewhere(), state, nowMicros()).stream()
+                                    .filter(row -> !request.pieces().contains(row.piece()))
+                                    .map(row -> expiring(row, "at the passive site alone, " + why)))
                     .limit(Requests.MAX_EXPIRING - pieces.size())
                     .forEach(pieces::add);
         }
@@ -544,6 +566,12 @@ public final class Lifetimes {
             return asked.found().getFirst().row();
         }
         var _ = asked.whole(); // a silent catalog may have it
+        List<CatalogPiece> passive =
+                Catalogs.passive(peers, lookup, catalog -> catalog.get(piece).stream().toList())
+                        .found();
+        if (!passive.isEmpty()) {
+            return passive.getFirst().row();
+        }
         throw new ApiException(
                 ApiException.Kind.NOT_FOUND,
                 "No catalog knows a data piece " + piece,

@@ -1,22 +1,25 @@
 package io.holdfast.node.lifetime;
 
 import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.catalog.CatalogPiece;
-import io.holdfast.catalog.CatalogRow;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.record.Catalogs;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.stores.PieceRows;
+import io.holdfast.replication.state.Awaited;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
-import io.holdfast.replication.state.JobTotals;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,16 +33,51 @@ final class ListedPieces {
 
     private ListedPieces() {}
 
+    /**
+     * The same for the passive site's rows of revoked clients. Nobody waits for these to arrive, and a row whose job the record has
+     * not got would count as protected in the end. Not before a site that was lost has handed over its own.
+     */
+    static void adoptPassive(ClusterLog log, Peers peers) {
+        RecordView lookup = RecordView.in(log.state());
+        if (lookup.state().forcedMicros() != 0) {
+            return;
+        }
+        for (UUID client : new Awaited(lookup.state()).revokedClients()) {
+            Catalogs<CatalogPiece> asked =
+                    Catalogs.passive(
+                            peers,
+                            lookup,
+                            catalog -> catalog.listAll(CatalogFilter.all().ofClient(client)));
+            adopt(
+                    log,
+                    peers,
+                    asked.found(),
+                    row -> Peers.storageAt(lookup, row, lookup.state().epoch().site().peer()));
+            if (!asked.silent().isEmpty()) {
+                return;
+            }
+        }
+    }
+
     /** Writes those into the record that their store still has. */
     static void adopt(ClusterLog log, Peers peers, List<CatalogPiece> listed) {
         RecordView lookup = RecordView.in(log.state());
-        for (JobRecord job : unrecorded(lookup.state(), listed)) {
+        adopt(log, peers, listed, row -> Optional.of(lookup.physical(row).endpoint()));
+    }
+
+    private static void adopt(
+            ClusterLog log,
+            Peers peers,
+            List<CatalogPiece> listed,
+            Function<Identifier, Optional<Endpoint>> stores) {
+        for (JobRecord job : unrecorded(log.state(), listed)) {
             try {
-                Endpoint store =
-                        lookup.physical(Identifier.parse(job.row().orElseThrow().location()))
-                                .endpoint();
+                Optional<Endpoint> store =
+                        stores.apply(Identifier.parse(job.row().orElseThrow().location()));
                 // The question also takes back the marks that the piece has got.
-                if (peers.storage(store).holds(job.id(), job.pieceHeader().orElseThrow())) {
+                if (store.isPresent()
+                        && peers.storage(store.get())
+                                .holds(job.id(), job.pieceHeader().orElseThrow())) {
                     log.submit(new Command.PieceRecovered(job, log.lineage()));
                 } else {
                     LOG.warn(
@@ -54,40 +92,32 @@ final class ListedPieces {
 
     /** Their jobs, as the record should have them. Pure. */
     static List<JobRecord> unrecorded(ClusterState state, List<CatalogPiece> listed) {
+        Awaited awaited = new Awaited(state);
         return listed.stream()
                 .filter(piece -> piece.forgotten().isEmpty())
                 .map(CatalogPiece::row)
                 .filter(row -> state.expiry(row.piece()).isEmpty())
-                .flatMap(row ->
+                .filter(row ->
                         Lifetimes.jobOf(row.record())
-                                .flatMap(state::job)
-                                .filter(job ->
-                                        job.state() != JobState.OPEN && !job.state().isComplete())
-                                .map(job -> completed(job, row))
+                                .filter(id ->
+                                        state.job(id)
+                                                .map(job ->
+                                                        job.state() != JobState.OPEN
+                                                                && !job.state().isComplete())
+                                                .orElseGet(() ->
+                                                        awaited.isRevokedSince(
+                                                                        row.record().client(),
+                                                                        row.record()
+                                                                                .backupTimeMicros())
+                                                                && state.forcedMicros() == 0
+                                                                && !state.isForgotten(id)))
+                                .isPresent())
+                .flatMap(row ->
+                        PieceRows.jobOf(
+                                state,
+                                row,
+                                "Stored and listed just before the job was interrupted; its agent's report is lost.")
                                 .stream())
                 .toList();
-    }
-
-    private static JobRecord completed(JobRecord job, CatalogRow row) {
-        return new JobRecord(
-                job.job(),
-                job.kind(),
-                job.client(),
-                job.level(),
-                job.epoch(),
-                job.openedMicros(),
-                JobState.COMPLETE_WITH_WARNINGS,
-                job.endedMicros(),
-                Optional.of(row.record()),
-                Optional.of(row.header()),
-                new JobTotals(
-                        PieceRows.files(row.record()), 0, row.record().sizeBytes(), 0, 0, 0, 1),
-                "Stored and listed just before the job was interrupted; its agent's report is lost.",
-                Optional.empty(),
-                0,
-                true,
-                0,
-                job.continues(),
-                job.continuedBy());
     }
 }

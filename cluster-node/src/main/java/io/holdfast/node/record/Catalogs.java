@@ -2,10 +2,12 @@ package io.holdfast.node.record;
 
 import com.google.common.collect.AbstractIterator;
 import io.holdfast.agent.wire.RemoteException;
+import io.holdfast.catalog.CatalogClient;
 import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Site;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -97,6 +99,28 @@ public record Catalogs<T>(List<T> found, Map<Endpoint, RemoteException> silent, 
     /** One piece, also with a tombstone, from each catalog of the active site that has it. */
     public static Catalogs<CatalogPiece> piece(Peers peers, RecordView record, UUID piece) {
         return ask(active(record), server -> peers.catalog(server).get(piece).stream().toList());
+    }
+
+    /** A question to the client of one catalog server. */
+    @FunctionalInterface
+    public interface Call<T> {
+        List<T> ask(CatalogClient catalog) throws RemoteException;
+    }
+
+    /** Asks the catalogs of the passive site; nobody where there is none, or it was declared lost. */
+    public static <T> Catalogs<T> passive(Peers peers, RecordView record, Call<T> call) {
+        Site passive = record.state().epoch().site().peer();
+        boolean none = record.state().hasOneSite() || record.state().isAbandoned(passive);
+        return ask(
+                none ? List.of() : Peers.at(record, record.catalogAddresses(), passive),
+                server -> call.ask(peers.catalog(server)));
+    }
+
+    /** The pieces of one client that the catalogs of the active site list. */
+    public static Catalogs<CatalogPiece> pieces(Peers peers, RecordView record, UUID client) {
+        return ask(
+                active(record),
+                server -> peers.catalog(server).listAll(CatalogFilter.all().ofClient(client)));
     }
 
     private static List<Endpoint> active(RecordView record) {

@@ -93,7 +93,8 @@ final class CatalogRebuild {
         List<ChunkId> ids = store.pieces();
         for (int i = 0; i < ids.size(); i++) {
             findings.progress("Reading backup " + (i + 1) + " of " + ids.size());
-            Optional<PieceRows.Found> found = header(ids.get(i)).map(rows::next);
+            Optional<PieceRows.Found> found =
+                    header(ids.get(i)).filter(this::isNotEnded).map(rows::next);
             if (found.isPresent()
                     && takes(found.get(), visitor)
                     && belongs.test(found.get().row().record())) {
@@ -144,15 +145,27 @@ final class CatalogRebuild {
         }
     }
 
+    /** Asked first: a frame that was ended as unlisted must not take the row of its job's backup. */
+    private boolean isNotEnded(PieceHeader header) {
+        UUID unlisted = Expiry.ofUnlisted(header.id());
+        if (state.ending(unlisted).isPresent()) {
+            findings.problem(
+                    named(new CatalogRow(header.record(), header.id()))
+                            + " got no row: it was ended because no catalog listed it. To keep it: holdfast undelete "
+                            + unlisted
+                            + ", and rebuild again.");
+            return false;
+        }
+        return state.expiry(unlisted).isEmpty();
+    }
+
     private boolean takes(PieceRows.Found found, Visitor visitor) throws IOException {
         Optional<Expiry> expiry = state.expiry(found.row().piece());
         boolean backup = found.kind() != PieceRows.Kind.LEFT_BEHIND;
         if (backup && expiry.filter(Expiry::isEverywhere).isPresent()) {
             return true;
         }
-        UUID unlisted = Expiry.ofUnlisted(found.row().header());
-        boolean ended = state.ending(unlisted).isPresent() || state.expiry(unlisted).isPresent();
-        if (!backup || ended || !visitor.takes(found)) {
+        if (!backup || !visitor.takes(found)) {
             passedOver++;
             return false;
         }

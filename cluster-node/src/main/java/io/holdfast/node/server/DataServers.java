@@ -182,12 +182,12 @@ final class DataServers {
         return header ->
                 durable.isDurable(header)
                         || StorageMoves.isLost(log.state(), header)
-                        || isStandby(controller.get())
-                                && Lifetimes.isExpired(log.state(), header, site);
+                        || Lifetimes.isListedWithout(
+                                log.state(), header, site, role(controller.get()));
     }
 
-    private static boolean isStandby(SiteController controller) {
-        return controller != null && controller.role().equals("STANDBY");
+    private static String role(SiteController controller) {
+        return controller == null ? "BOOT" : controller.role();
     }
 
     private static PieceGate durableAt(

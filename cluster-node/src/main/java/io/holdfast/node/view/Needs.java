@@ -557,7 +557,8 @@ public final class Needs {
                                 + f.client()
                                 + (f.awaited()
                                         ? ". If that is stolen, revoke it: nothing waits for it then"
-                                        : ", which was revoked: nothing waits for them. Expire them to give them up"),
+                                        : ", which was revoked: nothing waits for them. Expire them to give them up; those that are not listed: holdfast expire --client "
+                                                + f.client()),
                         "holdfast storage list"));
     }
 

@@ -6,7 +6,12 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import org.junit.jupiter.api.Test;
 
-class FindingsTest {
+public class FindingsTest {
+    /** For tests of other packages. */
+    public static Findings unheard() {
+        return new Findings(_ -> {});
+    }
+
     @Test
     void aFileNameWritesNoLineOfItsOwn() {
         Findings findings = new Findings(_ -> {});

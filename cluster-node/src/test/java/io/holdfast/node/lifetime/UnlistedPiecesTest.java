@@ -6,10 +6,12 @@ import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Sealer;
 import io.holdfast.node.record.TestCluster;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Expiry;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Chunking;
+import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import java.util.List;
 import java.util.UUID;
@@ -48,6 +50,18 @@ class UnlistedPiecesTest {
         assertThat(toEnd(left)).isEmpty();
         assertThat(cluster.state().expiry(left.record().piece())).as("the reported one").isEmpty();
         assertThat(cluster.job(known.id()).isExpired()).isFalse();
+    }
+
+    @Test
+    void whatTheLostSiteMayStillHandOverStays() {
+        ClusterState forced = cluster.failover(new Epoch(2, Site.DR)).state();
+        assertThat(
+                        UnlistedPieces.toEnd(
+                                List.of(frame(TestCluster.jobId(7), false)),
+                                forced,
+                                cluster.now(),
+                                "left"))
+                .isEmpty();
     }
 
     @Test
