@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * of the client reach. Whatever else the store holds is answered as if it were not there, so that nobody
  * can ask whether somebody has a file. What only others have is sent once more, and stored once.
  *
+ * <p>A frame counts as sent from its {@linkplain #acknowledge acknowledgement} on, new or not: one that somebody had is
+ * durable sooner. So all that a view knows is durable, and no question has to wait for the disk to take a frame.
+ *
  * <p>The pieces are walked when the first question needs it: every NODE below them is read once. Memory is
  * a few {@link FrameSet}s of the frames that it knows. A reader need not wait for that: it may read a piece, and then what
  * it has read names.
@@ -38,9 +41,6 @@ public final class ClientView {
          * @return its number, before it is durable
          */
         int append(byte[] frame, int offset, int length) throws IOException;
-
-        /** Makes durable all that was appended before the call. */
-        LogPosition sync() throws IOException;
 
         /** Appends and syncs a PIECE frame without a proof: the view has made it. */
         void appendPiece(byte[] frame) throws IOException;
@@ -84,11 +84,6 @@ public final class ClientView {
         @Override
         public int append(byte[] frame, int offset, int length) throws IOException {
             return lent.append(frame, offset, length);
-        }
-
-        @Override
-        public LogPosition sync() throws IOException {
-            return lent.sync();
         }
 
         @Override
@@ -255,21 +250,19 @@ public final class ClientView {
     }
 
     /**
-     * Takes a DATA or NODE frame. Not durable before {@link #sync}.
+     * Takes a DATA or NODE frame. No answer of the view changes by that.
      *
+     * @return its number, for {@link #acknowledge}
      * @throws StoreException.Corrupt when it is not a frame
      * @throws IllegalArgumentException for a PIECE
      */
-    public void append(byte[] frame, int offset, int length) throws IOException {
-        int number = frames.append(frame, offset, length);
-        synchronized (this) {
-            sent.add(number);
-        }
+    public int append(byte[] frame, int offset, int length) throws IOException {
+        return frames.append(frame, offset, length);
     }
 
-    /** Makes durable what was appended before. */
-    public void sync() throws IOException {
-        frames.sync();
+    /** Knows these appended frames from now on, all at one moment. A sync of the store has begun after them, and ended. */
+    public synchronized void acknowledge(FrameSet numbers) {
+        sent.addAll(numbers);
     }
 
     /**
@@ -282,7 +275,6 @@ public final class ClientView {
      */
     public List<ChunkId> commit(byte[] pieceFrame) throws IOException {
         PieceHeader piece = PieceHeader.parse(pieceFrame);
-        frames.sync();
         synchronized (this) {
             List<ChunkId> missing = lacking(piece.root());
             if (!missing.isEmpty()) {
@@ -294,12 +286,10 @@ public final class ClientView {
     }
 
     /** This member's part of the proof that all below a root is in the views of a pool, and durable. */
-    public ShareProof.Answer prove(ChunkId root, ShareProof.Question question) throws IOException {
-        frames.sync();
-        synchronized (this) {
-            walk();
-            return ShareProof.walk(root, frames, this::knows, question);
-        }
+    public synchronized ShareProof.Answer prove(ChunkId root, ShareProof.Question question)
+            throws IOException {
+        walk();
+        return ShareProof.walk(root, frames, this::knows, question);
     }
 
     private List<ChunkId> lacking(ChunkId root) throws IOException {

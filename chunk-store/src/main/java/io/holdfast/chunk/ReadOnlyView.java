@@ -60,11 +60,6 @@ public final class ReadOnlyView implements ChunkStore {
             }
 
             @Override
-            public LogPosition sync() throws IOException {
-                throw readOnly();
-            }
-
-            @Override
             public void appendPiece(byte[] frame) throws IOException {
                 throw readOnly();
             }

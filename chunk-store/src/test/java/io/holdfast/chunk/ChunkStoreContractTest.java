@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.chunk.ChunkStore.Tailed;
+import io.holdfast.chunk.gc.FrameSet;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
@@ -343,6 +344,41 @@ public abstract class ChunkStoreContractTest {
         return frames;
     }
 
+    private void send(ClientView view, byte[] frame) throws Exception {
+        FrameSet sent = new FrameSet();
+        sent.add(view.append(frame, 0, frame.length));
+        store.sync();
+        view.acknowledge(sent);
+    }
+
+    /** Else what somebody had would be there sooner than what is new; and a question that syncs would time the disk. */
+    @Test
+    void noAnswerOfAViewChangesBeforeAFrameIsAcknowledged() throws Exception {
+        List<byte[]> others = committed(6, 1);
+        byte[] piece = others.getLast();
+        ChunkId root = PieceHeader.parse(piece).root();
+        List<byte[]> guesses = new ArrayList<>(others.subList(0, others.size() - 1));
+        guesses.add(Samples.pieceFrames(7, 1).getFirst());
+        List<ChunkId> ids = guesses.stream().map(Samples::id).toList();
+        ClientView view = new ClientView(store.frames(OTHER), List.of());
+        FrameSet pending = new FrameSet();
+        for (byte[] guess : guesses) {
+            pending.add(view.append(guess, 0, guess.length));
+        }
+        var question = new ShareProof.Question(_ -> true, OTHER, new BitSet());
+        for (boolean synced : List.of(false, true)) {
+            assertThat(view.missing(ids).cardinality()).isEqualTo(ids.size());
+            assertThat(view.commit(piece)).containsExactly(root);
+            assertThat(view.prove(root, question).missing()).containsExactly(root);
+            assertThatThrownBy(() -> view.read(root)).isInstanceOf(StoreException.Missing.class);
+            assertThat(store.holds(ids.getLast())).isEqualTo(synced);
+            store.sync();
+        }
+        view.acknowledge(pending);
+        assertThat(view.missing(ids).isEmpty()).isTrue();
+        assertThat(view.commit(piece)).isEmpty();
+    }
+
     @Test
     void aViewKnowsItsPiecesAndWhatItSentAndNothingElse() throws Exception {
         List<byte[]> own = committed(5, 20);
@@ -353,8 +389,7 @@ public abstract class ChunkStoreContractTest {
         List<ChunkId> foreign = others.stream().map(Samples::id).toList();
         assertThat(view.missing(foreign).cardinality()).isEqualTo(foreign.size());
         byte[] sent = others.getFirst();
-        view.append(sent, 0, sent.length);
-        view.sync();
+        send(view, sent);
         assertThat(view.missing(List.of(Samples.id(sent))).isEmpty()).isTrue();
         assertThat(view.missing(List.of(Samples.id(others.get(1)))).isEmpty()).isFalse();
         assertThat(store.inventory()).hasSize(own.size() + others.size()); // stored once
@@ -387,13 +422,13 @@ public abstract class ChunkStoreContractTest {
         assertThat(view.commit(piece)).containsExactly(PieceHeader.parse(piece).root());
         List<byte[]> nodes = others.subList(20, others.size() - 1);
         for (byte[] node : nodes) {
-            view.append(node, 0, node.length);
+            send(view, node);
         }
         assertThat(view.commit(piece))
                 .containsExactlyInAnyOrderElementsOf(
                         others.subList(0, 20).stream().map(Samples::id).toList());
         for (byte[] data : others.subList(0, 20)) {
-            view.append(data, 0, data.length);
+            send(view, data);
         }
         assertThat(view.commit(piece)).isEmpty();
     }
@@ -438,7 +473,7 @@ public abstract class ChunkStoreContractTest {
         assertThat(view.missing(List.of(lost)).isEmpty()).isFalse();
         assertThat(view.commit(own.getLast())).containsExactly(lost);
         byte[] again = own.get(1);
-        view.append(again, 0, again.length);
+        send(view, again);
         assertThat(view.commit(own.getLast())).isEmpty();
     }
 }

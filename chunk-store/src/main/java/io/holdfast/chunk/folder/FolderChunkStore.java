@@ -611,11 +611,6 @@ public final class FolderChunkStore implements CollectedStore {
         }
 
         @Override
-        public LogPosition sync() throws IOException {
-            return FolderChunkStore.this.sync();
-        }
-
-        @Override
         public void appendPiece(byte[] frame) throws IOException {
             writer.append(session, false, FrameKind.PIECE, frame, 0, frame.length);
             sync();

@@ -225,11 +225,6 @@ public final class MemoryChunkStore implements ChunkStore {
         }
 
         @Override
-        public LogPosition sync() throws IOException {
-            return MemoryChunkStore.this.sync();
-        }
-
-        @Override
         public void appendPiece(byte[] frame) throws IOException {
             synchronized (MemoryChunkStore.this) {
                 add(Frame.parse(frame, 0, frame.length), frame.clone());

@@ -163,39 +163,39 @@ final class Commits {
         try (Sessions.Use use =
                 sessions.use(
                         request.getSession(), PeerIdentity.current(), StorageService.WRITING)) {
-            Sessions.Session session = use.session();
-            session.commit(nanoClock.getAsLong());
-            PieceHeader piece = orders.requireFitting(request.getFrame(), session);
-            if (!session.ticket.getPool().isEmpty()) {
-                PoolCommit commit =
-                        new PoolCommit(
-                                self,
-                                seat,
-                                session,
-                                request,
-                                asked -> answer(asked, session, piece));
-                // Each holds the answers of all members while it waits for the slowest.
-                StorageService.Call<CommitPieceReply> run = () -> asking.take(session, commit::run);
-                return request.getProveOnly() ? run.answer() : proofs.alone(piece.id(), run);
-            }
-            if (request.getProveOnly()) {
-                throw Errors.refused(
-                        "Only a pool proves a piece without keeping it", "Correct the sender");
-            }
-            if (!writes(session.purpose, session.ticket)) {
-                requireStaying(session);
-            }
-            byte[] frame = request.getFrame().toByteArray();
-            boolean own = session.purpose == Purpose.BACKUP;
-            if (!own) {
-                pooling.get().keeps(piece.id(), "", false);
-            }
-            List<ChunkId> missing = inTurn(session, store -> proofs.commit(store, frame));
-            if (own && missing.isEmpty()) {
-                pooling.get().keeps(piece.id(), "", true);
-            }
-            return CommitPieceReply.newBuilder().setMissing(Wire.bytes(missing)).build();
+            return use.session().times.commit(() -> commit(request, use.session()));
         }
+    }
+
+    private CommitPieceReply commit(CommitPieceRequest request, Sessions.Session session)
+            throws IOException {
+        session.commit(nanoClock.getAsLong());
+        PieceHeader piece = orders.requireFitting(request.getFrame(), session);
+        if (!session.ticket.getPool().isEmpty()) {
+            PoolCommit commit =
+                    new PoolCommit(
+                            self, seat, session, request, asked -> answer(asked, session, piece));
+            // Each holds the answers of all members while it waits for the slowest.
+            StorageService.Call<CommitPieceReply> run = () -> asking.take(session, commit::run);
+            return request.getProveOnly() ? run.answer() : proofs.alone(piece.id(), run);
+        }
+        if (request.getProveOnly()) {
+            throw Errors.refused(
+                    "Only a pool proves a piece without keeping it", "Correct the sender");
+        }
+        if (!writes(session.purpose, session.ticket)) {
+            requireStaying(session);
+        }
+        byte[] frame = request.getFrame().toByteArray();
+        boolean own = session.purpose == Purpose.BACKUP;
+        if (!own) {
+            pooling.get().keeps(piece.id(), "", false);
+        }
+        List<ChunkId> missing = inTurn(session, store -> proofs.commit(store, frame));
+        if (own && missing.isEmpty()) {
+            pooling.get().keeps(piece.id(), "", true);
+        }
+        return CommitPieceReply.newBuilder().setMissing(Wire.bytes(missing)).build();
     }
 
     /** This member's part of a commit at another one. */
@@ -223,7 +223,8 @@ final class Commits {
                 throw Errors.refused(
                         "The sessions of one commit have different maps", "Correct the sender");
             }
-            return answer(request, session, orders.requireFitting(request.getFrame(), session));
+            PieceHeader piece = orders.requireFitting(request.getFrame(), session);
+            return session.times.commit(() -> answer(request, session, piece));
         }
     }
 
@@ -258,6 +259,12 @@ final class Commits {
 
     interface Question<B> {
         B ask(SessionStore store) throws IOException;
+    }
+
+    /** {@link #inTurn}, for a question about so many ids. The turn lasts to the answer, or the next question would time it. */
+    <B> B lookUp(Sessions.Session session, int ids, StorageService.Call<B> question)
+            throws IOException {
+        return turns.take(session, () -> session.times.lookUp(ids, question));
     }
 
     /** What may read millions of nodes: of one client there is one such question at a time. */

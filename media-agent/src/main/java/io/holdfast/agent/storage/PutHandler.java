@@ -9,12 +9,12 @@ import io.holdfast.agent.wire.ContextCheck;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.gc.FrameSet;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -22,11 +22,12 @@ import org.jspecify.annotations.Nullable;
  * One stream of frames. The call's thread appends the frames of a request and only then asks for the
  * next, so one request is in memory. A second thread syncs behind it and acknowledges: while one fsync runs, frames
  * gather for the next. When too much is written and not yet durable, no more frames are asked for.
+ *
+ * <p>An agent's session knows a frame from its acknowledgement on, and {@link AnswerTimes} says when that is.
  */
 final class PutHandler implements StreamObserver<PutFrames> {
     private static final long GATHER_BYTES = 4 << 20;
     private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
-    static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** What a frame counts for at least: an entry of an index, a place in memory, a part of an fsync. */
     private static final int LEAST_BYTES = 4096;
@@ -48,6 +49,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private Sessions.@Nullable Use use;
+    private FrameSet pending = new FrameSet();
     private long appended;
     private long durable;
     private long told;
@@ -82,9 +84,13 @@ final class PutHandler implements StreamObserver<PutFrames> {
 
     @Override
     public void onNext(PutFrames frames) {
+        long now = System.nanoTime();
         try {
-            take(frames, System.nanoTime());
+            take(frames, now);
         } catch (IOException | RuntimeException e) {
+            if (use != null) {
+                use.session().times.beforeRefusal(now);
+            }
             fail(e);
         } finally {
             frames.recycle();
@@ -117,11 +123,15 @@ final class PutHandler implements StreamObserver<PutFrames> {
         }
         session.send(frames.count(), bytes, frameBytes);
         requireRoom(session, frames.count(), bytes);
-        for (int i = 0; i < frames.count(); i++) {
-            append(session, frames, i);
-        }
+        FrameSet taken = new FrameSet();
+        session.times.append(() -> {
+            for (int i = 0; i < frames.count(); i++) {
+                append(session, frames, i, taken);
+            }
+        });
         lock.lock();
         try {
+            pending.addAll(taken);
             appended += frames.count();
             heard = now;
             unsyncedBytes += bytes;
@@ -187,9 +197,10 @@ final class PutHandler implements StreamObserver<PutFrames> {
     }
 
     /** Whether it was new is nobody's to know. */
-    private void append(Sessions.Session session, PutFrames frames, int i) throws IOException {
+    private void append(Sessions.Session session, PutFrames frames, int i, FrameSet taken)
+            throws IOException {
         try {
-            session.store.append(frames.buffer, frames.offset(i), frames.length(i));
+            session.store.append(frames.buffer, frames.offset(i), frames.length(i), taken);
         } catch (IllegalArgumentException e) {
             throw Errors.refused(
                     "Frame " + (frames.sequence + i) + " was refused: " + e.getMessage(),
@@ -218,7 +229,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
             if (ended) {
                 release();
             } else {
-                Thread.ofVirtual().name("put-sync").start(this::syncAll);
+                Thread.ofVirtual().name("put-sync").start(() -> syncAll(begun.session()));
             }
         } finally {
             lock.unlock();
@@ -246,10 +257,10 @@ final class PutHandler implements StreamObserver<PutFrames> {
         }
     }
 
-    private void syncAll() {
+    private void syncAll(Sessions.Session session) {
         try {
             while (awaitWork()) {
-                syncOnce();
+                syncOnce(session);
             }
         } catch (IOException | RuntimeException e) {
             fail(e);
@@ -283,7 +294,8 @@ final class PutHandler implements StreamObserver<PutFrames> {
         }
     }
 
-    private void syncOnce() throws IOException {
+    private void syncOnce(Sessions.Session session) throws IOException {
+        FrameSet covered;
         long target;
         long bytes;
         long since;
@@ -292,13 +304,13 @@ final class PutHandler implements StreamObserver<PutFrames> {
             target = appended;
             bytes = unsyncedBytes;
             since = heard;
+            covered = pending;
+            pending = new FrameSet();
         } finally {
             lock.unlock();
         }
-        store.sync();
-        if (agent) {
-            LockSupport.parkNanos(answerAt(since, System.nanoTime()) - System.nanoTime());
-        }
+        session.times.sync(since, store::sync);
+        session.store.acknowledge(covered);
         lock.lock();
         try {
             durable = target;
@@ -313,19 +325,6 @@ final class PutHandler implements StreamObserver<PutFrames> {
         } finally {
             lock.unlock();
         }
-    }
-
-    /**
-     * When an agent hears of its frames: what another client had sent before needs no write, and an answer that
-     * came sooner would tell so. Answers are given at ticks; the time when the frames came says at which one, not
-     * when they were durable, or whoever sends just before a tick would see it.
-     *
-     * @param since when the newest of the frames came
-     * @param now when they are durable
-     */
-    static long answerAt(long since, long now) {
-        long due = Math.max(since + TICK_NANOS, now);
-        return due + Math.floorMod(-due, TICK_NANOS);
     }
 
     /** An answer says all that those before it would have said, so none is kept for a sender that does not read. */

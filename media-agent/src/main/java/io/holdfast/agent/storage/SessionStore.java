@@ -5,6 +5,7 @@ import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.ShareProof;
+import io.holdfast.chunk.gc.FrameSet;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.Collection;
@@ -22,8 +23,11 @@ interface SessionStore {
     /** Which of these the session lacks. */
     BitSet missing(List<ChunkId> ids) throws IOException;
 
-    /** Takes a DATA or NODE frame; not durable yet. */
-    void append(byte[] frame, int offset, int length) throws IOException;
+    /** Takes a DATA or NODE frame, not durable yet; notes in {@code pending} what {@link #acknowledge} needs. */
+    void append(byte[] frame, int offset, int length, FrameSet pending) throws IOException;
+
+    /** Says that the sender hears now of these frames, which are durable; see {@link ClientView#acknowledge}. */
+    default void acknowledge(FrameSet pending) {}
 
     /** Makes a piece, or answers what it lacks. */
     List<ChunkId> commit(byte[] pieceFrame) throws IOException;
@@ -64,7 +68,8 @@ interface SessionStore {
             }
 
             @Override
-            public void append(byte[] frame, int offset, int length) throws IOException {
+            public void append(byte[] frame, int offset, int length, FrameSet pending)
+                    throws IOException {
                 var _ = store.append(session, frame, offset, length);
             }
 
@@ -200,8 +205,14 @@ interface SessionStore {
         }
 
         @Override
-        public void append(byte[] frame, int offset, int length) throws IOException {
-            view.append(frame, offset, length);
+        public void append(byte[] frame, int offset, int length, FrameSet pending)
+                throws IOException {
+            pending.add(view.append(frame, offset, length));
+        }
+
+        @Override
+        public void acknowledge(FrameSet pending) {
+            view.acknowledge(pending);
         }
 
         @Override

@@ -43,6 +43,9 @@ final class Sessions {
         /** The store, as far as this session may use it. */
         final SessionStore store;
 
+        /** When its peer is answered. */
+        final AnswerTimes times;
+
         private final Spent spent;
         private final Share share;
         private final AtomicInteger uses = new AtomicInteger();
@@ -57,6 +60,7 @@ final class Sessions {
                 TicketBody ticket,
                 Spent spent,
                 Share share,
+                AnswerTimes times,
                 Opening opening,
                 long now) {
             this.peer = peer;
@@ -65,6 +69,7 @@ final class Sessions {
             this.ticket = ticket;
             this.spent = spent;
             this.share = share;
+            this.times = times;
             this.store = opening.open(id, purpose, ticket);
             this.since = now;
             this.lastUse = now;
@@ -219,6 +224,7 @@ final class Sessions {
     private final Map<UUID, Session> open = new ConcurrentHashMap<>();
     private final Map<UUID, Spent> jobs = new ConcurrentHashMap<>();
     private final Map<String, Share> shares = new ConcurrentHashMap<>();
+    private final Map<String, AnswerTimes> times = new ConcurrentHashMap<>();
     private final Slots slots;
     private final long idleNanos;
     private final LongSupplier nanoClock;
@@ -299,6 +305,7 @@ final class Sessions {
                             ticket,
                             spent,
                             share(peer.id()),
+                            times(peer),
                             opening,
                             nanoClock.getAsLong());
         } catch (RuntimeException e) {
@@ -308,6 +315,12 @@ final class Sessions {
         open.put(session.id, session);
         spent.opened++;
         return session;
+    }
+
+    private AnswerTimes times(PeerIdentity peer) {
+        return peer.role().equals(PeerIdentity.AGENT)
+                ? times.computeIfAbsent(peer.id(), _ -> AnswerTimes.hidden())
+                : AnswerTimes.atOnce();
     }
 
     private Spent spent(UUID id) {

@@ -347,9 +347,10 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                                         request.getSession(), PeerIdentity.current(), BACKUPS)) {
                             List<ChunkId> pieces =
                                     Wire.chunkIds(request.getPieces(), Tickets.MAX_PIECES);
-                            return commits.inTurn(
+                            return commits.lookUp(
                                     use.session(),
-                                    _ ->
+                                    pieces.size(),
+                                    () ->
                                             KnowReply.newBuilder()
                                                     .setKnown(
                                                             Wire.bytes(
@@ -374,8 +375,10 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                                 sessions.use(
                                         request.getSession(), PeerIdentity.current(), WRITING)) {
                             List<ChunkId> ids = Wire.chunkIds(request.getIds(), MAX_HAVE_IDS);
-                            return commits.inTurn(
-                                    use.session(), _ -> StorageService.have(use.session(), ids));
+                            return commits.lookUp(
+                                    use.session(),
+                                    ids.size(),
+                                    () -> StorageService.have(use.session(), ids));
                         }
                     });
         }

@@ -3,6 +3,7 @@ package io.holdfast.agent.piece;
 import io.holdfast.agent.storage.FrameSink;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientView;
+import io.holdfast.chunk.gc.FrameSet;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import java.io.IOException;
 import java.util.BitSet;
@@ -65,8 +66,10 @@ public final class FakeStorage implements JobStorage {
         beforePut.run();
         synchronized (this) {
             puts++;
-            view.append(frame, 0, frame.length);
-            view.sync();
+            FrameSet sent = new FrameSet();
+            sent.add(view.append(frame, 0, frame.length));
+            store.sync();
+            view.acknowledge(sent);
         }
     }
 

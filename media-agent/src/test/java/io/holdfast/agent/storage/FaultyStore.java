@@ -70,8 +70,9 @@ final class FaultyStore implements ChunkStore {
             }
 
             @Override
-            public LogPosition sync() throws IOException {
-                return FaultyStore.this.sync();
+            public void appendPiece(byte[] frame) throws IOException {
+                onSync.strike();
+                super.appendPiece(frame);
             }
         };
     }

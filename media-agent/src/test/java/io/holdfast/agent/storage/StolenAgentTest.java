@@ -543,13 +543,15 @@ class StolenAgentTest extends StorageContract {
                         new StoreException.Failed(place, cause),
                         new StoreException.Full(place, cause),
                         cause)) {
+            TestFrames.Piece piece = TestFrames.piece(1, 1, 100);
+            StorageSession own = open(backupTicket(1, "evil"));
+            store.onSync = FaultyStore.NONE;
+            putAll(evil, own, List.of(piece.chunks().getFirst(), piece.node()));
             store.onSync =
                     () -> {
                         throw failure;
                     };
-            byte[] header = TestFrames.piece(1, 1, 100).header();
-            StorageSession own = open(backupTicket(1, "evil"));
-            assertThatThrownBy(() -> evil.commitPiece(own, header))
+            assertThatThrownBy(() -> evil.commitPiece(own, piece.header()))
                     .hasMessageContaining("log of the storage")
                     .hasMessageNotContaining(place);
             assertThatThrownBy(() -> putAll(evil, own, List.of(TestFrames.data(1, 9))))

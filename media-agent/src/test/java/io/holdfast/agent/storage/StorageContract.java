@@ -226,6 +226,46 @@ abstract class StorageContract {
         return refused;
     }
 
+    /** What somebody had is durable at once, and what is new after an fsync: so both are unknown until they are acknowledged. */
+    @Test
+    void aFrameIsKnownFromItsAcknowledgementOnWhoeverHadItBefore() throws Exception {
+        List<byte[]> guesses = List.of(TestFrames.data(1, 100), TestFrames.data(2, 100));
+        List<ChunkId> ids = guesses.stream().map(TestFrames::id).toList();
+        putAll(agent(), backup(agent()), guesses.subList(0, 1));
+        StorageClient evil = client(PeerIdentity.AGENT, "evil");
+        StorageSession session =
+                evil.openSession(
+                        new UUID(8, 2), OUTPUT, Purpose.BACKUP, sign(backupTicket(2, "evil")));
+        CompletableFuture<Void> syncing = new CompletableFuture<>();
+        CompletableFuture<Void> goOn = new CompletableFuture<>();
+        store.onSync =
+                () -> {
+                    syncing.complete(null);
+                    goOn.join();
+                };
+        try (StorageClient.PutStream put = evil.put(session)) {
+            for (byte[] guess : guesses) {
+                put.put(guess);
+            }
+            put.flush();
+            syncing.get(20, TimeUnit.SECONDS);
+            try {
+                assertThat(evil.missing(session, ids).stream()).containsExactly(0, 1);
+                // Nor does it see how long the disk takes.
+                store.inner.sync();
+                assertThat(evil.missing(session, ids).stream()).containsExactly(0, 1);
+                for (ChunkId id : ids) {
+                    assertThat(refused(() -> evil.read(session, id), ErrorDetail.Code.NOT_FOUND))
+                            .hasMessageContaining("is not in this store");
+                }
+            } finally {
+                goOn.complete(null);
+            }
+            put.awaitDurable(2);
+            assertThat(evil.missing(session, ids).stream()).isEmpty();
+        }
+    }
+
     @Test
     void backupAndRestore() throws Exception {
         TestFrames.Piece piece = TestFrames.piece(1, 20, 30_000);

@@ -1,0 +1,116 @@
+package io.holdfast.agent.storage;
+
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+
+/**
+ * When one agent is answered, in all its sessions, so that its clock does not tell it whether somebody had a frame before.
+ *
+ * <p>What may have waited for the disk to take its frames (an acknowledgement; a refusal or a commit while some are not
+ * acknowledged) is told at a secret moment 50 to 100 ms after it began. Not at fixed ticks: whoever knows those sends just
+ * before one. A guess can be timed only once, as the store has it from then on. A question can be asked again and
+ * again, so it takes a fixed time for each id.
+ *
+ * <p>An honest agent sends on while it waits, and commits when all is acknowledged. Thread-safe.
+ */
+final class AnswerTimes {
+    static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** Longer than a look into an index that is in memory. */
+    static final long ID_NANOS = TimeUnit.MICROSECONDS.toNanos(4);
+
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private final LongSupplier clock;
+    private final LongConsumer waitUntil;
+    private final AtomicLong writes = new AtomicLong();
+    private final AtomicLong acknowledged = new AtomicLong();
+
+    /** @param waitUntil returns when the clock has come to a time */
+    AnswerTimes(LongSupplier clock, LongConsumer waitUntil) {
+        this.clock = clock;
+        this.waitUntil = waitUntil;
+    }
+
+    /** For an agent, by {@link System#nanoTime}. */
+    static AnswerTimes hidden() {
+        return new AnswerTimes(System::nanoTime, AnswerTimes::parkUntil);
+    }
+
+    /** For a node or a storage, which may know what the store holds. */
+    static AnswerTimes atOnce() {
+        return new AnswerTimes(System::nanoTime, _ -> {});
+    }
+
+    private static void parkUntil(long due) {
+        while (due - System.nanoTime() > 0 && !Thread.currentThread().isInterrupted()) {
+            LockSupport.parkNanos(due - System.nanoTime());
+        }
+    }
+
+    /** Work on the store. */
+    interface Work {
+        void run() throws IOException;
+    }
+
+    /** Appends frames of the agent. Counted at both ends: a sync that begins in between does not cover them. */
+    void append(Work append) throws IOException {
+        writes.incrementAndGet();
+        try {
+            append.run();
+        } finally {
+            writes.incrementAndGet();
+        }
+    }
+
+    /**
+     * Syncs the store, and returns when the agent may hear of it.
+     *
+     * @param since when the newest of the frames came
+     */
+    void sync(long since, Work sync) throws IOException {
+        long covered = writes.get();
+        sync.run();
+        pause(since);
+        acknowledged.accumulateAndGet(covered, Math::max);
+    }
+
+    /** Returns when the agent may hear that what it asked for at a time has failed. */
+    void beforeRefusal(long since) {
+        if (writes.get() != acknowledged.get()) {
+            pause(since);
+        }
+    }
+
+    /** Answers a call that may sync the store, and with it frames of the agent's other streams. */
+    <B> B commit(StorageService.Call<B> call) throws IOException {
+        long since = clock.getAsLong();
+        long covered = acknowledged.get();
+        try {
+            return call.answer();
+        } finally {
+            if (writes.get() != covered) {
+                pause(since);
+            }
+        }
+    }
+
+    /** Answers a question about so many ids, after their time or a multiple of it. */
+    <B> B lookUp(int ids, StorageService.Call<B> call) throws IOException {
+        long since = clock.getAsLong();
+        B answer = call.answer();
+        long step = Math.max(1, ids) * ID_NANOS;
+        waitUntil.accept(since + ((clock.getAsLong() - since) / step + 1) * step);
+        return answer;
+    }
+
+    private void pause(long since) {
+        long took = clock.getAsLong() - since;
+        waitUntil.accept(since + Math.max(took, PAUSE_NANOS) + RANDOM.nextLong(PAUSE_NANOS));
+    }
+}

@@ -1,0 +1,74 @@
+package io.holdfast.agent.storage;
+
+import static io.holdfast.agent.storage.AnswerTimes.ID_NANOS;
+import static io.holdfast.agent.storage.AnswerTimes.PAUSE_NANOS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** By a clock that only the test moves. */
+class AnswerTimesTest {
+    private long now;
+    private final AnswerTimes times = new AnswerTimes(() -> now, due -> now = due);
+
+    private long took(AnswerTimes.Work work) throws IOException {
+        long since = now;
+        work.run();
+        return now - since;
+    }
+
+    private long commitTakes() throws IOException {
+        return took(() -> times.commit(() -> now += 7));
+    }
+
+    @Test
+    void anAcknowledgementComesAtASecretMomentHoweverLongTheDiskTook() throws Exception {
+        for (long disk : List.of(0L, PAUSE_NANOS - 1, 3 * PAUSE_NANOS)) {
+            List<Long> tenths = new ArrayList<>();
+            for (int i = 0; i < 1_000; i++) {
+                long took = took(() -> times.sync(now, () -> now += disk));
+                tenths.add(Math.floorDiv(took - Math.max(disk, PAUSE_NANOS), PAUSE_NANOS / 10));
+            }
+            assertThat(tenths).containsOnly(0L, 1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L);
+        }
+    }
+
+    @Test
+    void commitsAndRefusalsWaitOnlyWhileAFrameIsNotAcknowledged() throws Exception {
+        times.append(() -> {});
+        assertThat(commitTakes()).isGreaterThanOrEqualTo(PAUSE_NANOS);
+        assertThat(took(() -> times.beforeRefusal(now))).isGreaterThanOrEqualTo(PAUSE_NANOS);
+        times.sync(now, () -> {});
+        assertThat(commitTakes()).isEqualTo(7);
+        assertThat(took(() -> times.beforeRefusal(now))).isZero();
+    }
+
+    @Test
+    void aSyncDoesNotCoverWhatIsAppendedMeanwhile() throws Exception {
+        times.append(() -> times.sync(now, () -> {}));
+        assertThat(commitTakes()).isGreaterThanOrEqualTo(PAUSE_NANOS);
+        times.sync(now, () -> times.append(() -> {}));
+        assertThat(commitTakes()).isGreaterThanOrEqualTo(PAUSE_NANOS);
+    }
+
+    @Test
+    void aCommitWaitsForAFrameThatCameDuringIt() throws Exception {
+        StorageService.Call<Boolean> beside =
+                () -> {
+                    times.append(() -> {});
+                    return true;
+                };
+        assertThat(took(() -> times.commit(beside))).isGreaterThanOrEqualTo(PAUSE_NANOS);
+    }
+
+    @Test
+    void aQuestionTakesItsTimeWhateverWasFound() throws Exception {
+        for (long each : List.of(0L, 100L, ID_NANOS - 1)) {
+            assertThat(took(() -> times.lookUp(4_096, () -> now += 4_096 * each)))
+                    .isEqualTo(4_096 * ID_NANOS);
+        }
+    }
+}
