@@ -74,7 +74,7 @@ public final class FolderChunkStore implements CollectedStore {
      * How a store is kept; may change between two openings.
      *
      * @param packBytes a pack that would grow beyond it is sealed and a new one begun; a larger frame
-     *     gets a pack of its own. 4 KiB to 1 GiB
+     *     gets a pack of its own. 4 KiB to 1 GiB. From 2 MiB on, each pack ends a secret part of an eighth sooner
      * @param collection how patient its collector is
      */
     public record Options(int packBytes, GcState.Config collection) {
@@ -271,9 +271,9 @@ public final class FolderChunkStore implements CollectedStore {
         return mover;
     }
 
-    /** What clients have sent that the store held, in bytes. */
-    long repeatedBytes() {
-        return repeated.written();
+    /** What was done so that frames which the store held are as much work as new ones. */
+    Repeated.Work repeatedWork() {
+        return repeated.work();
     }
 
     /** What opening found and dealt with, oldest pack first; empty after a clean close. */
@@ -604,9 +604,7 @@ public final class FolderChunkStore implements CollectedStore {
         public int append(byte[] frame, int offset, int length) throws IOException {
             FrameKind kind = requireNoPiece(frame, offset, length);
             PackWriter.Appended done = writer.append(session, true, kind, frame, offset, length);
-            if (!done.isNew()) {
-                repeated.write(frame, offset, length);
-            }
+            repeated.sent(frame, offset, length, done.isNew());
             return index.first(done.number());
         }
 

@@ -9,6 +9,7 @@ import io.holdfast.chunk.StoreException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -48,6 +49,9 @@ final class PackWriter {
         long end;
         long durableEnd;
 
+        /** From 0 to 1, and secret: else a client could fill it to the brim, and see which of its guesses is new. */
+        final double slack = RANDOM.nextDouble();
+
         OpenPack(
                 int sequence,
                 String name,
@@ -63,6 +67,11 @@ final class PackWriter {
             this.durableEnd = durableEnd;
         }
     }
+
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    /** Smaller packs are for tests, which want to know where they end. */
+    private static final int SLACK_FROM_BYTES = 2 << 20;
 
     /** Where a frame stands, and whether it was appended just now. */
     record Appended(int number, boolean isNew) {}
@@ -204,14 +213,17 @@ final class PackWriter {
         }
     }
 
+    private boolean hasRoom(OpenPack pack, int frameBytes) {
+        double part = packBytes < SLACK_FROM_BYTES ? 1 : 1 - pack.slack / 8;
+        return pack.entries.isEmpty()
+                || pack.entries.size() < part * PackFormat.MAX_FRAMES
+                        && pack.end + PackFormat.RECORD_BYTES + frameBytes <= part * packBytes;
+    }
+
     /** The pack for a frame of so many bytes: the tail, or a new one. */
     private OpenPack tailFor(int frameBytes) throws IOException {
         OpenPack current = tail;
-        if (current != null
-                && (current.entries.isEmpty()
-                        || current.entries.size() < PackFormat.MAX_FRAMES
-                                && current.end + PackFormat.RECORD_BYTES + frameBytes
-                                        <= packBytes)) {
+        if (current != null && hasRoom(current, frameBytes)) {
             return current;
         }
         int sequence = lastSequence + 1;

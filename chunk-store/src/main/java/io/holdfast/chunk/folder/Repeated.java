@@ -5,85 +5,151 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes once more what a client sends and the store holds, to a file without a name that is emptied again and again.
- * So the disk has as much to do for what others have as for what is new: whoever sends a large file must not see by the
- * clock that somebody has it. What fails here is passed over, as nothing depends on it. Thread-safe.
+ * Writes once more what a client sends and the store holds, to a file without a name. So the disk has as much to do for
+ * what others have as for what is new: whoever sends a large file must not see by the clock that somebody has it.
+ *
+ * <p>Nothing here may happen sooner or later for what was new. The next file is begun after so many bytes of <em>all</em>
+ * that clients send, and the last one is dropped by another thread. A sync of clients' frames is always two fsyncs, with
+ * that of the pack. What fails here is passed over, as nothing depends on it. Thread-safe.
  */
 final class Repeated implements Closeable {
     static final long MOST_BYTES = 64L << 20;
 
+    /**
+     * What was done since it was made.
+     *
+     * @param bytes of frames that were written
+     * @param files that were begun
+     * @param fsyncs that {@link #sync} has made
+     */
+    record Work(long bytes, long files, long fsyncs) {}
+
     private final Path path;
     private final Object syncs = new Object();
     private @Nullable RandomAccessFile file;
-    private long end;
-    private long written;
-    private boolean dirty;
+    private CompletableFuture<Boolean> lastFileSynced = CompletableFuture.completedFuture(true);
+    private long room;
+    private boolean anyNew;
+    private boolean anyHeld;
     private boolean closed;
+    private long written;
+    private long files;
+    private long fsyncs;
 
     /** @param folder of the same file system as the packs */
     Repeated(Path folder) {
         this.path = folder.resolve("repeated" + Disk.TEMPORARY);
     }
 
-    synchronized void write(byte[] bytes, int offset, int length) {
+    /** Takes each frame that a client has sent, and writes it unless its pack has got it just now. */
+    synchronized void sent(byte[] bytes, int offset, int length, boolean isNew) {
         if (closed) {
             return;
         }
-        try {
-            RandomAccessFile open = file;
-            if (open == null) {
-                open = new RandomAccessFile(path.toFile(), "rw");
-                file = open;
-                Files.delete(path);
-            }
-            if (end + length > MOST_BYTES) {
-                open.setLength(0);
-                open.seek(0);
-                end = 0;
-            }
-            open.write(bytes, offset, length);
-            end += length;
-            written += length;
-            dirty = true;
-        } catch (IOException e) {
-            // The frame stands in its pack.
+        if (length > room) {
+            beginFile();
         }
+        room -= length;
+        anyNew |= isNew;
+        anyHeld |= !isNew;
+        if (!isNew) {
+            write(bytes, offset, length);
+            written += length;
+        }
+    }
+
+    private void beginFile() {
+        var _ = lastFileSynced.join(); // so the files cannot pile up
+        RandomAccessFile last = file;
+        if (last != null) {
+            CompletableFuture<Boolean> synced = new CompletableFuture<>();
+            Thread.ofPlatform().daemon().name("repeated-drop").start(() -> drop(last, synced));
+            lastFileSynced = synced;
+        }
+        file = null;
+        room = MOST_BYTES;
+        files++;
+        try {
+            file = new RandomAccessFile(path.toFile(), "rw");
+            Files.delete(path);
+        } catch (IOException e) {
+            // Each frame stands in its pack.
+        }
+    }
+
+    private void drop(RandomAccessFile last, CompletableFuture<Boolean> synced) {
+        try {
+            fsync(last);
+        } finally {
+            synced.complete(true);
+        }
+        close(last); // frees its blocks, which takes long
+    }
+
+    private synchronized @Nullable RandomAccessFile write(byte[] bytes, int offset, int length) {
+        try {
+            if (file != null) {
+                file.write(bytes, offset, length);
+            }
+        } catch (IOException e) {
+            // As above.
+        }
+        return file;
     }
 
     /** Waits until the disk has it, as for a frame that is new; others go on writing meanwhile. */
     void sync() {
         synchronized (syncs) {
-            RandomAccessFile open;
+            int times;
             synchronized (this) {
-                open = file;
-                if (!dirty || open == null) {
-                    return;
-                }
-                dirty = false;
+                // The pack's is the second one, where there was something new.
+                times = anyNew ? 1 : anyHeld ? 2 : 0;
+                anyNew = false;
+                anyHeld = false;
+                fsyncs += times;
             }
-            try {
-                open.getFD().sync();
-            } catch (IOException e) {
-                // As above.
+            for (int i = 0; i < times; i++) {
+                RandomAccessFile open = write(new byte[1], 0, 1);
+                if (open != null) {
+                    fsync(open);
+                }
+                var _ = lastFileSynced().join();
             }
         }
     }
 
-    /** Bytes since it was made. */
-    synchronized long written() {
-        return written;
+    private synchronized CompletableFuture<Boolean> lastFileSynced() {
+        return lastFileSynced;
+    }
+
+    private static void fsync(RandomAccessFile open) {
+        try {
+            open.getFD().sync();
+        } catch (IOException e) {
+            // As above; also where it was dropped meanwhile.
+        }
+    }
+
+    synchronized Work work() {
+        return new Work(written, files, fsyncs);
     }
 
     @Override
     public synchronized void close() {
         closed = true;
+        if (file != null) {
+            close(file);
+            file = null;
+        }
+    }
+
+    private static void close(RandomAccessFile open) {
         try {
-            if (file != null) {
-                file.close();
-            }
+            open.close();
         } catch (IOException e) {
             // It has no name, and is gone with the process.
         }
