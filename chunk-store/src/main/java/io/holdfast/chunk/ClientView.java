@@ -59,10 +59,7 @@ public final class ClientView {
 
         @Override
         default List<ChunkId> children(ChunkId node) throws IOException {
-            byte[] frame = read(node);
-            List<ChunkId> children = Frame.parse(frame, 0, frame.length).children();
-            Waiting.before(children.size());
-            return children;
+            return childrenOf(read(node));
         }
 
         /** Says that these will be read next: a store that has to fetch them does so with one question. */
@@ -184,6 +181,15 @@ public final class ClientView {
         this.generation = frames.generation();
         this.provenAt = generation;
         pieces.forEach(this::add);
+    }
+
+    /** Each once: a node that names a guess thousands of times would add up how long a look for it takes. */
+    private static List<ChunkId> childrenOf(byte[] frame) throws StoreException.Corrupt {
+        List<ChunkId> all = Frame.parse(frame, 0, frame.length).children();
+        Waiting.before(all.size());
+        Set<ChunkId> distinct = LinkedHashSet.newLinkedHashSet(all.size());
+        distinct.addAll(all);
+        return distinct.size() == all.size() ? all : List.copyOf(distinct);
     }
 
     private void add(ChunkId piece) {
@@ -412,7 +418,7 @@ public final class ClientView {
         }
         byte[] frame = frames.read(id);
         var _ = frames.number(id); // pinned, also if it was put back just now
-        List<ChunkId> children = Frame.parse(frame, 0, frame.length).children();
+        List<ChunkId> children = childrenOf(frame);
         // What was only sent may name anything: its children are no more known than before.
         if (reached && (content || !pooled) && !children.isEmpty()) {
             var _ = inTurn(() -> mayReadBelow(place, children));

@@ -7,6 +7,7 @@ import io.holdfast.chunk.ChunkStore.Tailed;
 import io.holdfast.chunk.gc.FrameSet;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -393,6 +394,38 @@ public abstract class ChunkStoreContractTest {
         assertThat(view.missing(List.of(Samples.id(sent))).isEmpty()).isTrue();
         assertThat(view.missing(List.of(Samples.id(others.get(1)))).isEmpty()).isFalse();
         assertThat(store.inventory()).hasSize(own.size() + others.size()); // stored once
+    }
+
+    /** A look for an old frame is a little longer than one for a new frame: a manifest must not add up millions of them. */
+    @Test
+    void aGuessIsNotLookedForMoreOftenBecauseANodeRepeatsIt() throws Exception {
+        Sealer.Sealed guess = sealer.data(new byte[9], 0, 9);
+        ChunkId id = guess.reference().id();
+        List<Integer> looks = new ArrayList<>();
+        for (int times : List.of(1, Frame.MAX_CHILDREN)) {
+            AtomicInteger count = new AtomicInteger();
+            ClientView.Frames frames =
+                    new ClientView.LentOn(store.frames(OTHER)) {
+                        @Override
+                        public int number(ChunkId asked) {
+                            count.addAndGet(asked.equals(id) ? 1 : 0);
+                            return super.number(asked);
+                        }
+                    };
+            Sealer.Sealed node = sealer.node(new byte[1], Collections.nCopies(times, id));
+            ChunkId root = node.reference().id();
+            byte[] piece = Samples.piece(node.reference()).frame();
+            ClientView view = new ClientView(frames, List.of());
+            send(view, guess.frame());
+            send(view, node.frame());
+            assertThat(view.commit(piece)).isEmpty();
+            ClientView next = new ClientView(frames, List.of(Samples.id(piece)));
+            var question = new ShareProof.Question(_ -> true, OTHER, new BitSet());
+            assertThat(next.prove(root, question).missing()).isEmpty();
+            assertThat(next.readManifest(root)).isEqualTo(node.frame());
+            looks.add(count.get());
+        }
+        assertThat(looks.getLast()).isEqualTo(looks.getFirst());
     }
 
     /** A pin takes time, which would tell that somebody has the file; and it would keep it from deletion. */
