@@ -62,8 +62,10 @@ public interface ChunkStore extends AutoCloseable {
      * As {@link #frames}; but where the store knows another one with the same frames, what turns out to be
      * damaged here is put back from there, and the session goes on. Not for a rehearsal: on the day that it
      * plays, there is no other one.
+     *
+     * @param payer at whose cost frames are kept that the store did not have
      */
-    default ClientView.Frames mendedFrames(UUID session) {
+    default ClientView.Frames mendedFrames(UUID session, Payer payer) {
         return frames(session);
     }
 
@@ -167,6 +169,11 @@ public interface ChunkStore extends AutoCloseable {
          */
         public long reservedBytes() {
             return Math.min(diskBytes / 20, MOST_RESERVED);
+        }
+
+        /** Bytes that the other site's storage, and the repair of damage, may add: half of the reserve is the node's own. */
+        public long roomBytes() {
+            return Math.max(0, freeBytes - reservedBytes() / 2);
         }
     }
 

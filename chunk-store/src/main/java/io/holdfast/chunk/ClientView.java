@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -140,16 +139,13 @@ public final class ClientView {
 
     private static final int[] NONE = {};
 
-    /** How many frames that are gone from the store a view remembers as its own. */
-    private static final int MOST_GONE = 100_000;
-
     private final Frames frames;
     private final Set<ChunkId> pieces = new LinkedHashSet<>();
     private final List<ChunkId> unwalked = new ArrayList<>();
     private final FrameSet sent = new FrameSet();
     private final FrameSet below = new FrameSet();
     private final FrameSet readable = new FrameSet();
-    private final Set<ChunkId> gone = new HashSet<>();
+    private final GoneFrames gone = new GoneFrames();
     private final FrameSet complete = new FrameSet();
     private long provenAt;
     private boolean whole = true;
@@ -403,7 +399,8 @@ public final class ClientView {
     /**
      * As {@link #read}, for who needs no content: DATA counts as missing. A client can seal a guess at another one's file,
      * and send it. If the store had it before, it lies in an older pack or in a bucket, and reading it back would tell so.
-     * No other client can seal one's NODE or PIECE.
+     * No other client can seal one's NODE or PIECE. Nothing is fetched that the store has not had: it may be DATA, and to be
+     * refused later, or in other words, would tell the same.
      */
     public byte[] readManifest(ChunkId id) throws IOException {
         return read(id, false);
@@ -412,16 +409,12 @@ public final class ClientView {
     private byte[] read(ChunkId id, boolean content) throws IOException {
         int place = frames.place(id);
         boolean reached = inTurn(() -> requireReadable(id, place, content));
-        if (!content && place >= 0 && frames.kind(place) == FrameKind.DATA) {
-            throw new StoreException.Missing(
-                    "Chunk " + id + " is content, which only a restore reads");
-        }
         byte[] frame = frames.read(id);
         var _ = frames.number(id); // pinned, also if it was put back just now
         List<ChunkId> children = childrenOf(frame);
         // What was only sent may name anything: its children are no more known than before.
         if (reached && (content || !pooled) && !children.isEmpty()) {
-            var _ = inTurn(() -> mayReadBelow(place, children));
+            var _ = inTurn(() -> mayReadBelow(place, children, content));
         }
         return frame;
     }
@@ -444,19 +437,23 @@ public final class ClientView {
     /** @return whether a piece reaches it; else it was only sent */
     private boolean requireReadable(ChunkId id, int place, boolean content) throws IOException {
         boolean reached = isReached(id, place, content);
-        // A member does not say whether it has a chunk that is not its own, nor fetch it.
-        boolean hidden = pooled && !content && (place < 0 || frames.kind(place) == FrameKind.DATA);
+        boolean hidden = !content && (place < 0 || frames.kind(place) == FrameKind.DATA);
         if (hidden || !reached && !knows(place)) {
-            throw new StoreException.Missing("Chunk " + id + " is not in this store");
+            throw new StoreException.Missing(
+                    "Chunk "
+                            + id
+                            + " is not in this store"
+                            + (content ? "" : ", or is content, which only a restore reads"));
         }
         return reached;
     }
 
     /** @return whether that is news */
-    private boolean mayReadBelow(int place, List<ChunkId> children) throws IOException {
+    private boolean mayReadBelow(int place, List<ChunkId> children, boolean content)
+            throws IOException {
         boolean news = !pooled || !isWalked(place);
         if (news) {
-            children.forEach(this::mayRead);
+            children.forEach(child -> mayRead(child, content));
         }
         return news;
     }
@@ -470,8 +467,8 @@ public final class ClientView {
     /** In a pool the reader has had most nodes from other members, so this one walks the pieces itself. */
     private boolean isReached(ChunkId id, int place, boolean content) throws IOException {
         if (pieces.contains(id)
-                || gone.contains(id)
-                || place >= 0 && (readable.contains(place) || below.contains(place))) {
+                || place >= 0 && (readable.contains(place) || below.contains(place))
+                || gone.contains(id)) {
             return true;
         }
         if (!pooled) {
@@ -505,12 +502,12 @@ public final class ClientView {
         frames.ahead(lacking);
     }
 
-    private void mayRead(ChunkId child) {
+    private void mayRead(ChunkId child, boolean content) {
         int held = frames.number(child);
         int place = held >= 0 ? held : frames.place(child);
         if (place >= 0) {
             readable.add(place);
-        } else if (gone.size() < MOST_GONE) {
+        } else if (content) {
             gone.add(child);
         }
     }

@@ -10,11 +10,13 @@ import java.util.Optional;
  */
 public final class MendedFrames extends ClientView.LentOn {
     private final Mender mender;
+    private final Payer payer;
 
-    /** Lends what {@code lent} does. */
-    public MendedFrames(ClientView.Frames lent, Mender mender) {
+    /** Lends what {@code lent} does; frames that were not here are kept as far as {@code payer} has room. */
+    public MendedFrames(ClientView.Frames lent, Mender mender, Payer payer) {
         super(lent);
         this.mender = mender;
+        this.payer = payer;
     }
 
     @Override
@@ -29,7 +31,7 @@ public final class MendedFrames extends ClientView.LentOn {
     @Override
     public void ahead(List<ChunkId> ids) {
         try {
-            var _ = mender.mend(ids);
+            var _ = mender.mend(ids, payer);
         } catch (IOException e) {
             // Each is asked for again when it is read.
         }
@@ -37,7 +39,7 @@ public final class MendedFrames extends ClientView.LentOn {
 
     private Optional<byte[]> other(ChunkId id, StoreException damage) {
         try {
-            return mender.fetch(id);
+            return mender.fetch(id, payer);
         } catch (IOException e) {
             damage.addSuppressed(e);
             return Optional.empty();

@@ -8,10 +8,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 
 /**
  * Puts frames that a store lacks, or has damaged, back from the other site's store. Needs no key: a
  * frame's id is the hash of its sealed bytes, so whoever sends it cannot lie.
+ *
+ * <p>One rule bounds what it adds. A frame that is damaged here is put back also where clients have no room, while the node keeps
+ * its own ({@link ChunkStore.Usage#roomBytes}). Any other is fetched at a client's cost ({@link Payer}): the other site may have
+ * more of it than this disk takes.
  *
  * <p>Thread-safe. Cost: one question to the other store for up to {@value #BATCH} frames.
  */
@@ -44,12 +49,28 @@ public final class Mender {
 
     private final ChunkStore store;
     private final Other other;
+    private final Function<PieceHeader, Payer> payers;
+
+    /** Only to look frames up, which pins none. */
+    private final ClientView.Frames frames;
+
     private final AtomicLong mended = new AtomicLong();
 
-    /** Mends {@code store}, which stays the caller's. */
+    /** One that does not tell clients apart. */
     public Mender(ChunkStore store, Other other) {
+        this(store, other, _ -> Payer.ANYBODY);
+    }
+
+    /**
+     * Mends {@code store}, which stays the caller's.
+     *
+     * @param payers at whose cost a piece is completed
+     */
+    public Mender(ChunkStore store, Other other, Function<PieceHeader, Payer> payers) {
         this.store = store;
         this.other = other;
+        this.payers = payers;
+        this.frames = store.frames(UUID.randomUUID());
     }
 
     /** How many frames were put back. */
@@ -58,38 +79,48 @@ public final class Mender {
     }
 
     /**
-     * Puts frames back, durably; a PIECE with all below it.
+     * Puts frames back, durably. A PIECE comes with all below it; but a pool's member, which has only a share, gets back a damaged one alone.
      *
      * @return those that the other store has not whole, either
+     * @throws StoreException.Full when there is no room for one
      * @throws IOException when one of the stores fails; what was put back stays
      */
     public List<ChunkId> mend(List<ChunkId> ids) throws IOException {
+        return mend(ids, Payer.ANYBODY);
+    }
+
+    /** The same, at somebody's cost. */
+    public List<ChunkId> mend(List<ChunkId> ids, Payer payer) throws IOException {
         UUID session = UUID.randomUUID();
         store.begin(session);
         try {
-            return mend(session, ids);
+            return mend(session, ids, payer);
         } finally {
             store.release(session);
         }
     }
 
-    private List<ChunkId> mend(UUID session, List<ChunkId> ids) throws IOException {
+    private List<ChunkId> mend(UUID session, List<ChunkId> ids, Payer payer) throws IOException {
         List<ChunkId> left = new ArrayList<>();
         for (int from = 0; from < ids.size(); from += BATCH) {
             Set<ChunkId> batch =
                     new HashSet<>(ids.subList(from, Math.min(from + BATCH, ids.size())));
             List<ChunkId> pieces = new ArrayList<>();
-            other.read(
-                    List.copyOf(batch),
-                    frame -> {
-                        ChunkId id = Frame.id(frame);
-                        if (batch.contains(id) && isPiece(frame)) {
-                            pieces.add(id);
-                        } else if (batch.remove(id)) {
-                            putBack(session, frame);
-                        }
-                    });
-            store.sync();
+            requireRoom(ids.get(from), payer);
+            try {
+                other.read(
+                        List.copyOf(batch),
+                        frame -> {
+                            ChunkId id = Frame.id(frame);
+                            if (batch.contains(id) && isPiece(frame) && !comesAlone(id)) {
+                                pieces.add(id);
+                            } else if (batch.remove(id)) {
+                                putBack(session, id, frame, payer);
+                            }
+                        });
+            } finally {
+                store.sync();
+            }
             for (ChunkId piece : pieces) {
                 if (complete(piece).isEmpty()) {
                     batch.remove(piece);
@@ -104,20 +135,46 @@ public final class Mender {
         return Frame.parse(frame, 0, frame.length).kind() == FrameKind.PIECE;
     }
 
-    private void putBack(UUID session, byte[] frame) throws IOException {
-        if (store.append(session, frame, 0, frame.length)) {
+    private boolean comesAlone(ChunkId piece) {
+        return store.pooling().isPooled() && wasHere(piece);
+    }
+
+    private boolean wasHere(ChunkId id) {
+        return frames.place(id) >= 0;
+    }
+
+    private void requireRoom(ChunkId id, Payer payer) throws StoreException.Full {
+        if (wasHere(id)) {
+            if (store.usage().roomBytes() == 0) {
+                throw new StoreException.Full("its disk has only what the node itself needs");
+            }
+        } else if (!payer.hasRoom(store.usage())) {
+            throw new StoreException.Full(
+                    "the rest of its disk and index is kept for other clients");
+        }
+    }
+
+    private void putBack(UUID session, ChunkId id, byte[] frame, Payer payer) throws IOException {
+        requireRoom(id, payer);
+        if (!wasHere(id)) {
+            payer.sent(1, frame.length);
+        }
+        if (isPiece(frame)) {
+            store.frames(session).appendPiece(frame);
+            mended.incrementAndGet();
+        } else if (store.append(session, frame, 0, frame.length)) {
             mended.incrementAndGet();
         }
     }
 
     /**
      * One frame of the other store, for somebody who waits for it. It is put back here if that can be done at
-     * once: not a PIECE, which needs all below it, and not while this store takes nothing.
+     * once: not a PIECE, which needs all below it, and not without room for it.
      *
      * @return empty when the other store has it not whole, either
      * @throws IOException when that one does not answer
      */
-    public Optional<byte[]> fetch(ChunkId id) throws IOException {
+    public Optional<byte[]> fetch(ChunkId id, Payer payer) throws IOException {
         byte[] frame = read(id);
         if (frame.length == 0) {
             return Optional.empty();
@@ -126,7 +183,7 @@ public final class Mender {
             UUID session = UUID.randomUUID();
             store.begin(session);
             try {
-                putBack(session, frame);
+                putBack(session, id, frame, payer);
                 store.sync();
             } catch (StoreException.Full | StoreException.Failed e) {
                 // Who waits has it; the scrub puts it back later.
@@ -153,6 +210,7 @@ public final class Mender {
      * Makes a piece whole: its PIECE frame, and all below it.
      *
      * @return what neither store has whole; at most 10,000 ids, empty when the piece is whole
+     * @throws StoreException.Full when there is no room for it; the message names piece and client, and goes on from a store's name
      * @throws IOException when one of the stores fails; what was put back stays
      */
     public List<ChunkId> complete(ChunkId piece) throws IOException {
@@ -163,38 +221,56 @@ public final class Mender {
             if (header.length == 0) {
                 return List.of(piece);
             }
-            boolean had = store.holds(piece);
-            List<ChunkId> missing = lacking(session, header);
-            HeldWalk walk = new HeldWalk(store.frames(session));
-            while (!missing.isEmpty()) {
-                List<ChunkId> left = mend(session, missing);
-                if (left.size() == missing.size()) {
-                    return left;
-                }
-                missing.forEach(walk::add);
-                mendBelow(session, walk);
-                missing = lacking(session, header);
+            PieceHeader parsed = PieceHeader.parse(header);
+            try {
+                return complete(session, piece, header, payers.apply(parsed));
+            } catch (StoreException.Full e) {
+                throw new StoreException.Full(
+                        "has no room to put back piece %s of client %s: %s"
+                                .formatted(
+                                        parsed.record().piece(),
+                                        parsed.record().clientName(),
+                                        e.getMessage()));
             }
-            if (!had) {
-                mended.incrementAndGet();
-            }
-            return List.of();
         } finally {
             store.release(session);
         }
     }
 
+    private List<ChunkId> complete(UUID session, ChunkId piece, byte[] header, Payer payer)
+            throws IOException {
+        boolean had = store.holds(piece);
+        if (!had) {
+            requireRoom(piece, payer);
+        }
+        List<ChunkId> missing = lacking(session, header);
+        HeldWalk walk = new HeldWalk(store.frames(session));
+        while (!missing.isEmpty()) {
+            List<ChunkId> left = mend(session, missing, payer);
+            if (left.size() == missing.size()) {
+                return left;
+            }
+            missing.forEach(walk::add);
+            mendBelow(session, walk, payer);
+            missing = lacking(session, header);
+        }
+        if (!had) {
+            mended.incrementAndGet();
+        }
+        return List.of();
+    }
+
     /** Goes on below what was put back. A proof for each level would cost the square of a manifest's depth. */
-    private void mendBelow(UUID session, HeldWalk walk) throws IOException {
+    private void mendBelow(UUID session, HeldWalk walk, Payer payer) throws IOException {
         Set<ChunkId> lacking = new HashSet<>();
         int levels = 0;
         while (walk.hasNext()) {
             var _ = walk.next(lacking::add);
             if (!walk.hasNext() && ++levels == MOST_LEVELS) {
-                mendAllNodes(session);
+                mendAllNodes(session, payer);
             }
             if (lacking.size() >= BATCH || !walk.hasNext()) {
-                var _ = mend(session, List.copyOf(lacking));
+                var _ = mend(session, List.copyOf(lacking), payer);
                 lacking.forEach(walk::add);
                 lacking.clear();
             }
@@ -205,7 +281,7 @@ public final class Mender {
      * Fetches each NODE that only the other store has, at the cost of its inventory: a stolen client's manifest may have a
      * million levels, and everybody's pieces wait behind it. What no piece needs is collected again.
      */
-    private void mendAllNodes(UUID session) throws IOException {
+    private void mendAllNodes(UUID session, Payer payer) throws IOException {
         List<ChunkStore.Tailed> page = other.tail(LogPosition.START);
         while (!page.isEmpty()) {
             List<ChunkId> nodes = new ArrayList<>();
@@ -214,7 +290,7 @@ public final class Mender {
                     nodes.add(frame.id());
                 }
             }
-            var _ = mend(session, nodes);
+            var _ = mend(session, nodes, payer);
             page = other.tail(page.getLast().after());
         }
     }

@@ -48,7 +48,7 @@ public final class Verifier implements AutoCloseable {
      * @param found damaged or missing frames that it met
      * @param left of them, those that are not whole here now
      * @param pieces PIECE frames with something below them that is not whole here, at most 1,000
-     * @param problem why it ended early, or that the store has failed; empty when neither is so
+     * @param problem why it ended early, what it had no room for, or that the store has failed; else empty
      */
     public record Progress(
             boolean ended,
@@ -148,6 +148,9 @@ public final class Verifier implements AutoCloseable {
         volatile boolean closed;
         volatile boolean ended;
 
+        /** Of the thread alone. */
+        private String noRoom = "";
+
         // Guarded by this.
         private final Set<ChunkId> hurt = new LinkedHashSet<>();
         private final Set<ChunkId> notWhole = new LinkedHashSet<>();
@@ -183,6 +186,7 @@ public final class Verifier implements AutoCloseable {
                 }
                 walk(pieces.isEmpty() ? expected.get() : pieces);
                 lookAgain();
+                why = noRoom;
             } catch (IOException | RuntimeException e) {
                 why = e.getMessage() == null ? e.toString() : e.getMessage();
             }
@@ -282,7 +286,7 @@ public final class Verifier implements AutoCloseable {
                 Walk walk = new Walk(store.frames(session));
                 for (ChunkId piece : all) {
                     goOn();
-                    if (!walk.isWhole(piece) && !(canHeal() && mender.complete(piece).isEmpty())) {
+                    if (!walk.isWhole(piece) && !(canHeal() && completes(piece))) {
                         synchronized (this) {
                             notWhole.add(piece);
                         }
@@ -290,6 +294,16 @@ public final class Verifier implements AutoCloseable {
                 }
             } finally {
                 store.release(session);
+            }
+        }
+
+        /** A piece without room does not keep the others from being healed. */
+        private boolean completes(ChunkId piece) throws IOException {
+            try {
+                return mender.complete(piece).isEmpty();
+            } catch (StoreException.Full e) {
+                noRoom = String.valueOf(e.getMessage());
+                return false;
             }
         }
 

@@ -11,6 +11,7 @@ import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.MendedFrames;
 import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.Payer;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Pooling;
 import io.holdfast.chunk.StoreException;
@@ -363,9 +364,9 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     @Override
-    public ClientView.Frames mendedFrames(UUID session) {
+    public ClientView.Frames mendedFrames(UUID session, Payer payer) {
         Mender with = mender;
-        return with == null ? frames(session) : new MendedFrames(frames(session), with);
+        return with == null ? frames(session) : new MendedFrames(frames(session), with, payer);
     }
 
     /** Says who puts back what {@link #mendedFrames} find damaged. */

@@ -9,10 +9,13 @@ import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.Payer;
 import io.holdfast.chunk.Samples;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -88,7 +91,8 @@ class MenderTest {
 
     /** As a restore does: from the piece down. */
     private List<byte[]> readAll() throws IOException {
-        ClientView view = new ClientView(here.mendedFrames(SESSION), List.of(Frame.id(piece)));
+        ClientView view =
+                new ClientView(here.mendedFrames(SESSION, Payer.ANYBODY), List.of(Frame.id(piece)));
         List<byte[]> read = new ArrayList<>();
         for (byte[] frame : frames.reversed()) {
             read.add(view.read(Frame.id(frame)));
@@ -111,7 +115,8 @@ class MenderTest {
     @Test
     void aRestoreGoesOnWhereOthersHaveFoundTheDamage() throws IOException {
         here.mendWith(mender());
-        ClientView view = new ClientView(here.mendedFrames(SESSION), List.of(Frame.id(piece)));
+        ClientView view =
+                new ClientView(here.mendedFrames(SESSION, Payer.ANYBODY), List.of(Frame.id(piece)));
         for (byte[] frame : frames.reversed()) {
             if (Frame.parse(frame, 0, frame.length).kind() != FrameKind.DATA) {
                 assertThat(view.read(Frame.id(frame))).isEqualTo(frame);
@@ -155,7 +160,7 @@ class MenderTest {
     void whatIsGoneIsFetchedForNobodyWhoHasNoRightToIt() throws IOException {
         loseThePacksOf(data);
         here.mendWith(mender());
-        ClientView view = new ClientView(here.mendedFrames(SESSION), List.of());
+        ClientView view = new ClientView(here.mendedFrames(SESSION, Payer.ANYBODY), List.of());
 
         assertThatThrownBy(() -> view.read(Frame.id(data)))
                 .isInstanceOf(StoreException.Missing.class);
@@ -183,6 +188,52 @@ class MenderTest {
         assertThat(mender().complete(Frame.id(piece))).isEmpty();
 
         assertThat(readAll()).containsExactlyElementsOf(frames);
+    }
+
+    /** Of a disk of 100 MB, of which clients leave 5. */
+    private Mender withFree(long bytes) {
+        ChunkStore.Usage usage = new ChunkStore.Usage(0, 0, 0, bytes, 100_000_000, 1_000);
+        return RottenPacks.mender(
+                (ChunkStore)
+                        Proxy.newProxyInstance(
+                                getClass().getClassLoader(),
+                                new Class<?>[] {ChunkStore.class},
+                                (_, method, arguments) -> {
+                                    try {
+                                        return method.getName().equals("usage")
+                                                ? usage
+                                                : method.invoke(here, arguments);
+                                    } catch (InvocationTargetException e) {
+                                        throw e.getCause();
+                                    }
+                                }),
+                there);
+    }
+
+    @Test
+    void damageIsMendedWhereClientsHaveNoRoomButNotInThatOfTheNode() throws IOException {
+        for (byte[] damaged : List.of(data, piece)) {
+            List<ChunkId> id = List.of(Frame.id(damaged));
+            flipByteOf(damaged);
+            assertThatThrownBy(() -> here.read(id.getFirst()))
+                    .isInstanceOf(StoreException.Corrupt.class);
+
+            assertThatThrownBy(() -> withFree(2_000_000).mend(id))
+                    .isInstanceOf(StoreException.Full.class);
+            assertThat(withFree(3_000_000).mend(id)).isEmpty();
+            assertThat(here.read(id.getFirst())).isEqualTo(damaged);
+        }
+    }
+
+    @Test
+    void aRestoreGoesOnWhereThereIsNoRoomForWhatIsGone() throws IOException {
+        loseThePacksOf(data, frames.get(frames.size() - 2), piece);
+        here.mendWith(withFree(3_000_000));
+
+        assertThat(readAll()).containsExactlyElementsOf(frames);
+        assertThat(here.holds(Frame.id(data))).isFalse();
+        assertThatThrownBy(() -> withFree(3_000_000).complete(Frame.id(piece)))
+                .hasMessageContaining("no room to put back piece");
     }
 
     @Test

@@ -128,7 +128,7 @@ final class StorageParts {
                                 config.site(),
                                 log,
                                 shipping,
-                                pooled.leveller(),
+                                pooled,
                                 config.data().resolve("ship"),
                                 clock));
         care = Optional.of(own);

@@ -48,10 +48,12 @@ public final class StoreCare implements AutoCloseable {
             Site site,
             ClusterLog log,
             Shipping shipping,
-            Leveller leveller,
+            PoolMember member,
             Path folder,
             InstantSource clock) {
-        Mender mender = new Mender(store, leveller.sources());
+        Leveller leveller = member.leveller();
+        Mender mender =
+                new Mender(store, leveller.sources(), piece -> member.share(member.payer(piece)));
         store.mendWith(mender);
         this.scrub =
                 new Scrub(
@@ -61,7 +63,10 @@ public final class StoreCare implements AutoCloseable {
                         () ->
                                 leveller.isPooled()
                                         ? Optional.of(Set.of())
-                                        : proven(log.state(), own, site),
+                                        : proven(log.state(), own, site)
+                                                .map(pieces ->
+                                                        Sets.difference(
+                                                                pieces, member.givenUp().keySet())),
                         folder,
                         store.bucket()
                                 .map(bucket ->
@@ -110,6 +115,11 @@ public final class StoreCare implements AutoCloseable {
                                             first.getKey(),
                                             first.getValue())
                             + " of each client stores again what its sources still have");
+        }
+        if (report.noRoom().isPresent()) {
+            return List.of(
+                    report.noRoom().get()
+                            + ". Make room; or revoke the client, and end such pieces: holdfast expire --help");
         }
         return report.isHurt()
                 ? List.of(

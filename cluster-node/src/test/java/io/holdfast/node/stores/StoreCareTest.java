@@ -66,15 +66,27 @@ class StoreCareTest {
     @Test
     void whatIsWrongIsOneSentenceWithWhatToDo() {
         ChunkId id = ChunkId.of(new byte[32]);
-        assertThat(StoreCare.sentences(new Scrub.Report(Instant.EPOCH, 9, 0, 0, Map.of())))
+        assertThat(
+                        StoreCare.sentences(
+                                new Scrub.Report(
+                                        Instant.EPOCH, 9, 0, 0, Map.of(), Optional.empty())))
                 .isEmpty();
-        assertThat(StoreCare.sentences(new Scrub.Report(Instant.EPOCH, 0, 2, 0, Map.of())))
+        assertThat(
+                        StoreCare.sentences(
+                                new Scrub.Report(
+                                        Instant.EPOCH, 0, 2, 0, Map.of(), Optional.empty())))
                 .singleElement()
                 .asString()
                 .contains("2 chunks are damaged", "put back");
         assertThat(
                         StoreCare.sentences(
-                                new Scrub.Report(Instant.EPOCH, 0, 1, 0, Map.of(id, "damaged"))))
+                                new Scrub.Report(
+                                        Instant.EPOCH,
+                                        0,
+                                        1,
+                                        0,
+                                        Map.of(id, "damaged"),
+                                        Optional.empty())))
                 .singleElement()
                 .asString()
                 .contains("neither site", id.toString(), "The next backup");

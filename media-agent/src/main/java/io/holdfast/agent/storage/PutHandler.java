@@ -154,7 +154,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
         ChunkStore.Usage usage = store.usage();
 
         if (!agent) {
-            if (roomForPeer(usage) < bytes) {
+            if (usage.roomBytes() < bytes) {
                 throw new StoreException.Full(
                         "No space left on the storage's disk but what its node needs; see: holdfast"
                                 + " status");
@@ -168,11 +168,6 @@ final class PutHandler implements StreamObserver<PutFrames> {
             session.noRoom(why.get());
             throw new StoreException.Full(why.get() + "; see: holdfast status");
         }
-    }
-
-    /** Bytes that the other site's storage may add. */
-    static long roomForPeer(ChunkStore.Usage usage) {
-        return Math.max(0, usage.freeBytes() - usage.reservedBytes() / 2);
     }
 
     private static Optional<String> noRoom(

@@ -4,6 +4,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.Payer;
 import io.holdfast.chunk.ShareProof;
 import io.holdfast.chunk.gc.FrameSet;
 import java.io.IOException;
@@ -107,15 +108,17 @@ interface SessionStore {
      *
      * @param pieces that its ticket names
      * @param content false where their manifests are enough
+     * @param payer at whose cost the store keeps what it fetches for it
      */
     static SessionStore reading(
             ChunkStore store,
             UUID session,
             List<ChunkId> pieces,
             boolean content,
+            Payer payer,
             Optional<ClientView.InPool> pool) {
         return new OfClient(
-                new Discreet(store.mendedFrames(session)),
+                new Discreet(store.mendedFrames(session, payer)),
                 pieces,
                 new UUID(0, 0),
                 List.of(),
@@ -140,7 +143,7 @@ interface SessionStore {
             Predicate<ChunkId> seen,
             Optional<ClientView.InPool> pool) {
         return new OfClient(
-                new Discreet(store.mendedFrames(session)),
+                new Discreet(store.mendedFrames(session, Payer.ANYBODY)),
                 List.of(),
                 client,
                 pieces,

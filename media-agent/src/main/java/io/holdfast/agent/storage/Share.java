@@ -1,13 +1,14 @@
 package io.holdfast.agent.storage;
 
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.Payer;
 import java.util.concurrent.TimeUnit;
 
 /**
  * What one sender has sent to a store, and how much room it must leave to others for that. A day's bound alone would not do:
  * whoever may take half of the rest each day has all of it within a week. Thread-safe.
  */
-public final class Share {
+public final class Share implements Payer {
     /** Frames that everybody may send within a day while there is any room. */
     static final long FEW_FRAMES = 1 << 16;
 
@@ -37,7 +38,7 @@ public final class Share {
         }
     }
 
-    /** Counts frames, and their bytes. */
+    @Override
     public synchronized void sent(int more, long moreBytes) {
         frames += more;
         bytes += moreBytes;
@@ -66,6 +67,7 @@ public final class Share {
     }
 
     /** Whether a store has room for this client that no job of it would be refused, whatever its margin. */
+    @Override
     public boolean hasRoom(ChunkStore.Usage usage) {
         return usage.freeBytes() > leavesBytes(usage, 1)
                 && usage.freeFrames() > leavesFrames(usage, 1);

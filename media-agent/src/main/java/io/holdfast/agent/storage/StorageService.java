@@ -464,7 +464,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                                 .setPacks(usage.packs())
                                 .setFreeBytes(usage.freeBytes())
                                 .setDiskBytes(usage.diskBytes())
-                                .setRoomBytes(PutHandler.roomForPeer(usage))
+                                .setRoomBytes(usage.roomBytes())
                                 .setEndPack(end.pack())
                                 .setEndOffset(end.offset())
                                 .build();
@@ -499,6 +499,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                             session,
                             pieces,
                             !ticket.getNamesOnly(),
+                            sessions.share(ticket.getAgent()),
                             pooled
                                     ? Optional.of(
                                             new ClientView.InPool(

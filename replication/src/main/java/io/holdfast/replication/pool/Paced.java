@@ -2,13 +2,10 @@ package io.holdfast.replication.pool;
 
 import io.holdfast.agent.piece.Pace;
 import io.holdfast.agent.storage.Share;
-import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.PoolResource;
 import java.io.InterruptedIOException;
-import java.nio.charset.StandardCharsets;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -33,14 +30,9 @@ record Paced(
         onLack.accept(piece);
     }
 
-    /** A thief's flood has taken the room of his client's earlier backups, too. Once it is given up, they count apart. */
     @Override
     public UUID payer(PieceHeader piece) {
-        UUID client = piece.record().client();
-        Map<ChunkId, UUID> givenUp = record.givenUp();
-        return !givenUp.containsKey(piece.id()) && givenUp.containsValue(client)
-                ? UUID.nameUUIDFromBytes(("kept of " + client).getBytes(StandardCharsets.UTF_8))
-                : client;
+        return record.payer(piece);
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.PoolResource;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -53,6 +54,15 @@ public interface PoolRecord {
 
     /** The PIECE frames of revoked clients that an operator has ended, while that can be taken back; each with its client. */
     Map<ChunkId, UUID> givenUp();
+
+    /** At whose cost a piece is fetched. A thief's flood has taken the room of his client's earlier backups, too: once it is given up, they count apart. */
+    default UUID payer(PieceHeader piece) {
+        UUID client = piece.record().client();
+        Map<ChunkId, UUID> givenUp = givenUp();
+        return !givenUp.containsKey(piece.id()) && givenUp.containsValue(client)
+                ? UUID.nameUUIDFromBytes(("kept of " + client).getBytes(StandardCharsets.UTF_8))
+                : client;
+    }
 
     /** What is said of a piece. */
     enum Word {

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  *       quarter of an hour, one of 30 MB in each half minute. Where it stands survives restarts.
  * </ol>
  *
- * What neither site has whole is told by {@link #report}, and tried again. Thread-safe.
+ * What neither site has whole, or what there is no room for, is told by {@link #report}, and tried again. Thread-safe.
  */
 public final class Scrub implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
@@ -97,12 +97,18 @@ public final class Scrub implements AutoCloseable {
      * @param damaged frames known to be damaged, and not yet put back
      * @param gone pieces that should be here, and are not yet put back
      * @param lost frames and pieces that neither site has whole, at most 1,000, with what is known of each
+     * @param noRoom of the first piece that there is no room for, a sentence that goes on from the store's name; the others go on
      */
     public record Report(
-            Instant through, long mended, long damaged, long gone, Map<ChunkId, String> lost) {
+            Instant through,
+            long mended,
+            long damaged,
+            long gone,
+            Map<ChunkId, String> lost,
+            Optional<String> noRoom) {
         /** Whether something that should be here is not, as far as is known. */
         public boolean isHurt() {
-            return damaged > 0 || gone > 0 || !lost.isEmpty();
+            return damaged > 0 || gone > 0 || !lost.isEmpty() || noRoom.isPresent();
         }
     }
 
@@ -122,8 +128,10 @@ public final class Scrub implements AutoCloseable {
     private volatile ScrubMark.Mark mark;
     private volatile long gone;
     private volatile Map<ChunkId, String> lost = Map.of();
+    private volatile Optional<String> noRoom = Optional.empty();
 
     // Of the thread alone.
+    private final Map<ChunkId, String> putOff = new LinkedHashMap<>();
     private long knownDamage;
     private long packsChecked = System.nanoTime();
     private boolean piecesLookedAt;
@@ -162,7 +170,8 @@ public final class Scrub implements AutoCloseable {
 
     /** What is known now. */
     public Report report() {
-        return new Report(mark.through(), mender.mended(), store.damagedFrames(), gone, lost);
+        return new Report(
+                mark.through(), mender.mended(), store.damagedFrames(), gone, lost, noRoom);
     }
 
     @Override
@@ -258,6 +267,8 @@ public final class Scrub implements AutoCloseable {
             return; // it would take nothing of what is fetched
         }
         Map<ChunkId, String> left = new LinkedHashMap<>();
+        piecesLookedAt &= putOff.isEmpty();
+        putOff.clear();
         if (store.damagedFrames() > 0) {
             mendKnownDamage(left);
         }
@@ -268,6 +279,7 @@ public final class Scrub implements AutoCloseable {
             soon();
         }
         lost = Map.copyOf(left);
+        noRoom = putOff.values().stream().findFirst();
     }
 
     private void mendKnownDamage(Map<ChunkId, String> left) throws IOException {
@@ -288,7 +300,7 @@ public final class Scrub implements AutoCloseable {
             if (store.holds(frame.id())) {
                 continue;
             }
-            if (frame.kind() == FrameKind.PIECE) {
+            if (frame.kind() == FrameKind.PIECE && !store.pooling().isPooled()) {
                 complete(frame.id(), left);
             } else {
                 frames.add(frame.id());
@@ -329,7 +341,7 @@ public final class Scrub implements AutoCloseable {
                 complete(piece, left);
             }
         }
-        gone = 0; // what could not be put back is lost
+        gone = putOff.size(); // what else could not be put back is lost
         piecesLookedAt = left.isEmpty();
         if (mender.mended() > before) {
             LOG.warn(
@@ -339,10 +351,14 @@ public final class Scrub implements AutoCloseable {
     }
 
     private void complete(ChunkId piece, Map<ChunkId, String> left) throws IOException {
-        for (ChunkId id : mender.complete(piece)) {
-            if (!left.containsKey(id)) {
-                note(id, "of piece " + piece, left);
+        try {
+            for (ChunkId id : mender.complete(piece)) {
+                if (!left.containsKey(id)) {
+                    note(id, "of piece " + piece, left);
+                }
             }
+        } catch (StoreException.Full e) {
+            putOff.put(piece, String.valueOf(e.getMessage()));
         }
     }
 

@@ -187,7 +187,7 @@ final class TestPool implements AutoCloseable {
                             service::writers,
                             InstantSource.system());
             store.poolWith(leveller);
-            store.mendWith(new Mender(store, leveller.sources()));
+            store.mendWith(new Mender(sized, leveller.sources(), piece -> share(payer(piece))));
             host =
                     GrpcServerHost.builder(tls)
                             .listen(new InetSocketAddress("127.0.0.1", port))
@@ -517,12 +517,35 @@ final class TestPool implements AutoCloseable {
 
     /** A session of the piece's client that leaves out all members but these. */
     Job beginAt(TestFrames.Piece piece, String... nodes) throws IOException {
+        return onlyAt(() -> begin(piece, List.of()), nodes);
+    }
+
+    /** The same for one that may read it. */
+    Job readingAt(TestFrames.Piece piece, String... nodes) throws IOException {
+        return onlyAt(() -> reading(piece), nodes);
+    }
+
+    /** Opens a session that may read the names in this piece. */
+    Job readingNames(TestFrames.Piece piece) throws IOException {
+        return open(
+                piece,
+                Purpose.RESTORE,
+                TicketBody.newBuilder()
+                        .setNamesOnly(true)
+                        .setPieces(Wire.bytes(Frame.id(piece.header()))));
+    }
+
+    private interface Opening {
+        Job open() throws IOException;
+    }
+
+    private Job onlyAt(Opening opening, String... nodes) throws IOException {
         leftOut =
                 record.map().nodes().stream()
                         .filter(node -> !List.of(nodes).contains(node))
                         .toList();
         try {
-            return begin(piece, List.of());
+            return opening.open();
         } finally {
             leftOut = List.of();
         }
@@ -541,7 +564,10 @@ final class TestPool implements AutoCloseable {
                                 .setJob(Wire.bytes(job))
                                 .setClient(Wire.bytes(client))
                                 .setAgent(client.toString())
-                                .setStorage("named")
+                                .setStorage(
+                                        map.nodes().size() == 1 && body.getNamesOnly()
+                                                ? map.nodes().getFirst()
+                                                : "named")
                                 .setPurpose(purpose)
                                 .setDomain(Wire.bytes(header.domain()))
                                 .setEndMicros(Tickets.endMicros(InstantSource.system()))
