@@ -13,6 +13,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.Pools;
@@ -27,7 +28,10 @@ import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.ship.ShipStatus;
 import io.holdfast.replication.ship.Shipper;
 import io.holdfast.replication.site.SiteDescription;
+import io.holdfast.replication.state.Awaited;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.Expiry;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
@@ -44,9 +48,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -207,6 +213,7 @@ public final class Shipping implements AutoCloseable {
                         clock);
         made.peerIsAt(site.peer());
         made.expect(() -> unprotected(log.state(), to.storage(), site.peer()));
+        made.owes(() -> claims(log.state(), site.peer()));
         made.skip(this::hasExpiredThere);
         return made;
     }
@@ -279,6 +286,25 @@ public final class Shipping implements AutoCloseable {
                                 .isPresent())
                 .flatMap(job -> job.pieceHeader().stream())
                 .toList();
+    }
+
+    /** A site is owed the whole backups that it keeps and that are waited for; those of a revoked client last. */
+    static Function<PieceHeader, Shipper.Claim> claims(ClusterState state, Site at) {
+        Awaited awaited = new Awaited(state);
+        Set<ChunkId> expired =
+                state.expiries().stream()
+                        .filter(expiry -> expiry.isAt(at))
+                        .map(Expiry::header)
+                        .collect(Collectors.toSet());
+        return piece -> {
+            CatalogRecord row = piece.record();
+            if (piece.part() || expired.contains(piece.id()) || !awaited.includes(row, at)) {
+                return Shipper.Claim.NONE;
+            }
+            return awaited.isRevokedSince(row.client(), row.backupTimeMicros())
+                    ? Shipper.Claim.LAST
+                    : Shipper.Claim.FIRST;
+        };
     }
 
     private void stop() {

@@ -127,6 +127,9 @@ final class FrameSender implements Overtaker.Line {
         batch.forEach(frame -> ids.add(frame.id()));
         var _ = overtaker.takeTurn(this); // also where the first frame fails again and again
         BitSet missing = missing(ids);
+        if (!missing.isEmpty() && yieldsToPieces()) {
+            return true;
+        }
         for (int i = 0; i < batch.size() && connection.goOn(); i++) {
             ChunkStore.Tailed frame = batch.get(i);
             if (!missing.get(i) && overtaker.hasSent(frame.id())) {
@@ -154,13 +157,27 @@ final class FrameSender implements Overtaker.Line {
         return true;
     }
 
+    /** Where the rest of the log does not fit at the peer, complete backups get the room first. @return whether one had a turn */
+    private boolean yieldsToPieces() throws IOException {
+        askForRoom();
+        if (room.isShortOf(local.stretch(next, local.durableEnd()).bytes())) {
+            return overtaker.goesFirst(next, this);
+        }
+        overtaker.fits();
+        return false;
+    }
+
     @Override
     public boolean takeRoom(UUID sender, int bytes) throws IOException {
+        askForRoom();
+        return room.take(sender, bytes);
+    }
+
+    private void askForRoom() throws IOException {
         if (room.isStale()) {
             settle();
             room.heard(client.status());
         }
-        return room.take(sender, bytes);
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.gc.FrameSet;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * keeps half of the time. In the other half the oldest piece of each client takes part, and the one that has had the least
  * time goes first: a small backup is through at once, however large the others are. What cannot be read here is left to
  * the log's order, which names it.
+ *
+ * <p>While the rest of the log does not fit at the peer, all pieces in it take part ({@link Owed}), and the log waits for them: what it
+ * sends first may be one client's flood, and the peer may never get that room back.
  *
  * <p>Outlives the connections of its {@link Shipper}; only that thread comes here. Memory: a few bits for each frame
  * that waits, or that was sent since the backlog began.
@@ -64,6 +69,7 @@ final class Overtaker {
     private final ClientView.Frames frames;
 
     private final Supplier<List<ChunkId>> expected;
+    private final Supplier<Function<PieceHeader, Shipper.Claim>> claims;
     private final LongSupplier nanos;
     private final long lookNanos;
     private final long turnNanos;
@@ -72,11 +78,17 @@ final class Overtaker {
     /** Expected at the last look, oldest first. */
     private Map<ChunkId, Piece> pieces = Map.of();
 
+    /** Null until the log has not fitted once. */
+    private @Nullable Owed owed;
+
+    /** Where the log stands, while its rest does not fit; else null. */
+    private @Nullable LogPosition crampedAt;
+
     private long lookAt;
     private long turnAt;
 
     /** An expected piece, and how far it has come. */
-    private static final class Piece {
+    static final class Piece {
         final ChunkId id;
         final Waiting toOffer = new Waiting();
 
@@ -89,6 +101,9 @@ final class Overtaker {
         /** Until the next look: its client has no room at the peer or a slow commit, or other members have to send the rest. */
         boolean waits;
 
+        /** Whether that is for room. */
+        boolean lacksRoom;
+
         Piece(ChunkId id) {
             this.id = id;
         }
@@ -96,15 +111,21 @@ final class Overtaker {
 
     /**
      * @param expected the complete pieces that the peer is not known to have, oldest first
+     * @param claims as {@link Shipper#owes}
      * @param look how often they are asked for
      * @param nanos the clock that turns are taken by
      */
     Overtaker(
-            ChunkStore local, Supplier<List<ChunkId>> expected, Duration look, LongSupplier nanos) {
+            ChunkStore local,
+            Supplier<List<ChunkId>> expected,
+            Supplier<Function<PieceHeader, Shipper.Claim>> claims,
+            Duration look,
+            LongSupplier nanos) {
         this.nanos = nanos;
         this.local = local;
         this.frames = local.frames(UUID.randomUUID());
         this.expected = expected;
+        this.claims = claims;
         this.lookNanos = look.toNanos();
         this.turnNanos = lookNanos / TURNS_A_LOOK;
         this.lookAt = nanos.getAsLong();
@@ -115,6 +136,28 @@ final class Overtaker {
     void forget() {
         pieces = Map.of();
         sent.clear();
+        owed = null;
+        crampedAt = null;
+    }
+
+    /** Says that the rest of the log fits at the peer. */
+    void fits() {
+        crampedAt = null;
+    }
+
+    /** Says that the log does not fit from here on; takes a turn at once if the log has to wait for one. @return whether it has */
+    boolean goesFirst(LogPosition at, Line line) throws IOException {
+        Owed all = owed == null ? new Owed(local, frames) : owed;
+        owed = all;
+        if (crampedAt == null) {
+            all.look(at, claims.get(), line);
+        }
+        crampedAt = at;
+        if (!all.hasFresh()) {
+            return false;
+        }
+        turnAt = nanos.getAsLong();
+        return takeTurn(line);
     }
 
     /** Whether this has sent a frame, or committed a piece. */
@@ -129,6 +172,9 @@ final class Overtaker {
             return false;
         }
         if (nanos.getAsLong() - lookAt >= 0) {
+            if (owed != null && crampedAt != null) {
+                owed.look(crampedAt, claims.get(), line);
+            }
             look();
         }
         Optional<Piece> next = next();
@@ -171,16 +217,22 @@ final class Overtaker {
         lookAt = nanos.getAsLong() + lookNanos;
     }
 
-    private Optional<Piece> next() {
-        Map<UUID, Piece> oldest = new HashMap<>();
+    private Optional<Piece> next() throws IOException {
+        Map<@Nullable UUID, Piece> oldest = new HashMap<>();
         for (Piece piece : pieces.values()) {
             if (piece.client != null && !piece.over) {
                 oldest.putIfAbsent(piece.client, piece);
             }
         }
-        return oldest.values().stream()
-                .filter(piece -> !piece.waits)
-                .min(Comparator.comparingLong(piece -> piece.usedNanos));
+        oldest.values().removeIf(piece -> piece.waits);
+        if (owed != null && crampedAt != null) {
+            owed.ready(Shipper.Claim.FIRST)
+                    .forEach(piece -> oldest.putIfAbsent(piece.client, piece));
+            if (oldest.isEmpty()) {
+                owed.ready(Shipper.Claim.LAST).forEach(piece -> oldest.put(piece.client, piece));
+            }
+        }
+        return oldest.values().stream().min(Comparator.comparingLong(piece -> piece.usedNanos));
     }
 
     private void step(Piece piece, Line line, long end) throws IOException {
@@ -202,6 +254,7 @@ final class Overtaker {
     }
 
     private void commit(Piece piece, Line line) throws IOException {
+        piece.lacksRoom = false;
         if (line.missing(List.of(piece.id)).isEmpty()) {
             piece.over = true;
             return;
@@ -255,6 +308,7 @@ final class Overtaker {
     private boolean send(Piece piece, ChunkId id, Line line) throws IOException {
         byte[] frame = local.read(id);
         piece.waits = !line.takeRoom(Objects.requireNonNull(piece.client), frame.length);
+        piece.lacksRoom = piece.waits;
         if (!piece.waits) {
             line.put(frame);
         }

@@ -86,6 +86,13 @@ final class PeerRoom {
         return fits;
     }
 
+    /** Whether the log's order would have to wait before it has sent so much. */
+    boolean isShortOf(long bytes) {
+        Share log = shares.get(LOG);
+        long leaves = (log == null ? 0 : log.leavesBytes(diskBytes)) + bytes;
+        return logWaits || diskBytes > 0 && roomBytes - bytes < Math.min(leaves, diskBytes / 10);
+    }
+
     /** Notes that the peer has all of the log. */
     void level() {
         logWaits = false;

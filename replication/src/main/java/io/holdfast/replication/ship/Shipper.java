@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -65,6 +66,17 @@ public final class Shipper implements AutoCloseable {
     /** The log waits for a commit at a pool for this part of the time after which a piece is tried again. */
     private static final int COMMITS_A_LOOK = 5;
 
+    /** Which pieces get the peer's room where it does not take all. */
+    public enum Claim {
+        FIRST,
+
+        /** When none of the first can be sent. */
+        LAST,
+
+        /** Left to the log's order. */
+        NONE
+    }
+
     private final ChunkStore local;
     private final String peerName;
     private final Supplier<Epoch> epoch;
@@ -75,6 +87,7 @@ public final class Shipper implements AutoCloseable {
     private final ShipBook book = new ShipBook();
     private final CatchUpMeter meter = new CatchUpMeter();
     private volatile Supplier<List<ChunkId>> expected = List::of;
+    private volatile Supplier<Function<PieceHeader, Claim>> claims = () -> _ -> Claim.NONE;
     private volatile Predicate<ChunkId> skipped = _ -> false;
 
     /** The clock by which the log takes turns with other work. A test sets one that counts steps. */
@@ -157,6 +170,7 @@ public final class Shipper implements AutoCloseable {
                 new Overtaker(
                         local,
                         () -> expected.get(),
+                        () -> claims.get(),
                         options.retryDamage(),
                         () -> turns.getAsLong());
         this.room = new PeerRoom(options.retryDamage(), System::nanoTime);
@@ -198,6 +212,11 @@ public final class Shipper implements AutoCloseable {
      */
     public void expect(Supplier<List<ChunkId>> pieces) {
         expected = pieces;
+    }
+
+    /** Says which of all pieces go ahead of a log that does not fit at the peer. Asked anew at each look, in the shipper's thread. */
+    public void owes(Supplier<Function<PieceHeader, Claim>> pieces) {
+        claims = pieces;
     }
 
     /** Says which PIECE frames are not offered: the other members of a pool would not send their parts of them. */
