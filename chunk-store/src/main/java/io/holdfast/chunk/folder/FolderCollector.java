@@ -59,6 +59,9 @@ final class FolderCollector {
     /** Children that an explanation keeps in memory; further nodes are read as often as they are asked for. */
     private static final int MAX_REMEMBERED = 4 << 20;
 
+    /** To remember a node takes as much memory as so many children, whatever it has itself. */
+    private static final int NODE_AS_CHILDREN = 20;
+
     private final ChunkIndex index;
     private final ClosureProof proof;
     private final Reader reader;
@@ -506,11 +509,12 @@ final class FolderCollector {
         int[] room = {MAX_REMEMBERED};
         Reach.Graph graph =
                 n -> {
+                    fates.requireWanted();
                     int[] children = known.get(n);
                     if (children == null) {
                         children = damaged.get(n) ? new int[0] : children(n, false);
                         if (children.length > 0 && children.length <= room[0]) {
-                            room[0] -= children.length;
+                            room[0] -= children.length + NODE_AS_CHILDREN;
                             known.put(n, children);
                         }
                     }

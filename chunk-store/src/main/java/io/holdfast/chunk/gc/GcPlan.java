@@ -86,7 +86,7 @@ public record GcPlan(
         /** Of one that a job has made. */
         Fate of(UUID job, ChunkId header);
 
-        /** Called before each piece is walked, which takes long. @throws IOException when nobody waits for the plan any more */
+        /** Called before each piece and node is walked, so it must be cheap. @throws IOException when nobody waits for the plan any more */
         default void requireWanted() throws IOException {}
     }
 
