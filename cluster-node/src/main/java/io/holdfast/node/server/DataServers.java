@@ -202,7 +202,7 @@ final class DataServers {
             for (var device : lookup.devices()) {
                 Optional<Endpoint> endpoint = lookup.at(device.storage(), site);
                 if (endpoint.isPresent()) {
-                    if (peers.storage(endpoint.get()).holds(new UUID(0, 0), header)) {
+                    if (peers.storage(endpoint.get()).keeps(new UUID(0, 0), header)) {
                         return true;
                     }
                 }

@@ -204,7 +204,7 @@ public final class NodeSiteHandler extends RaftSiteHandler {
         CatalogRecord row = job.row().orElseThrow();
         Optional<Endpoint> storage = lookup.now(Identifier.parse(row.location()).endpoint());
         return storage.isPresent()
-                && peers.storage(storage.get()).holds(job.id(), job.pieceHeader().orElseThrow())
+                && peers.storage(storage.get()).keeps(job.id(), job.pieceHeader().orElseThrow())
                 && peers.catalogOf(lookup, row).get(row.piece()).isPresent();
     }
 }

@@ -272,6 +272,11 @@ public final class PoolClient implements Storage {
         }
     }
 
+    @Override
+    public boolean keeps(UUID operation, ChunkId piece) throws RemoteException {
+        return ask(piece).given().values().stream().anyMatch(Optional::isPresent);
+    }
+
     /** Some side by side: each takes a walk of its manifest. */
     @Override
     public BitSet lacks(UUID operation, List<ChunkId> pieces) throws RemoteException {

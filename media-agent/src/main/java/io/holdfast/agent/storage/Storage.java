@@ -73,6 +73,11 @@ public interface Storage {
         return lacking;
     }
 
+    /** Whether a piece was whole when it was committed there, and is kept. Unlike {@link #holds}, its client cannot make this take long. */
+    default boolean keeps(UUID operation, ChunkId piece) throws RemoteException {
+        return holds(operation, piece);
+    }
+
     /** A data piece that was committed there, whole, by the id of its PIECE frame; empty when none was. */
     Optional<StoredPiece> piece(ChunkId header) throws RemoteException;
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.storage.PoolClient;
+import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.chunk.ChunkId;
@@ -127,6 +128,20 @@ class PoolThiefTest {
             assertThat(job.pool().know(job.session(), pieces).nextClearBit(0)).isEqualTo(507);
         }
         assertThat(reads).as("for the view, and for the proof").hasValue(2);
+    }
+
+    /** A catalog asks this of each row in turn, and a manifest can take minutes to walk. */
+    @Test
+    void whetherAPieceIsKeptIsAnsweredWithoutAWalk() throws IOException {
+        Storage leader = pool.client(PeerIdentity.NODE, "l1", pool.record.map());
+        assertThat(leader.keeps(UUID.randomUUID(), header)).isFalse();
+        pool.backUp(guess);
+        AtomicInteger reads = new AtomicInteger();
+        pool.running().forEach(member -> member.reads = _ -> reads.incrementAndGet());
+        pool.at("b").kill();
+        assertThat(leader.keeps(UUID.randomUUID(), header)).isTrue();
+        assertThat(reads).hasValue(0);
+        assertThat(leader.keeps(UUID.randomUUID(), node)).isFalse();
     }
 
     @Test
