@@ -228,6 +228,13 @@ public final class ClientView {
         }
     }
 
+    /** About how much memory it takes, with its pins at the store. Waits for no walk. */
+    public long bytes() {
+        return 2 * (sent.bytes() + below.bytes() + readable.bytes())
+                + complete.bytes()
+                + gone.bytes();
+    }
+
     /** Which of these the view lacks; bit i stands for {@code ids.get(i)}. */
     public synchronized BitSet missing(List<ChunkId> ids) throws IOException {
         walk();

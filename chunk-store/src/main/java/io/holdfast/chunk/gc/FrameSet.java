@@ -22,11 +22,17 @@ public final class FrameSet {
     /** The pages that have a frame. */
     private final BitSet used = new BitSet();
 
+    private int pageBytes;
+
     /** The set's part of {@link #PAGE} numbers: a sorted list while it is small, then a bit for each number. */
     private static final class Page {
         private char[] listed = new char[4];
         private int count;
         private @Nullable BitSet bits;
+
+        int bytes() {
+            return 64 + (bits != null ? PAGE / Byte.SIZE : Character.BYTES * listed.length);
+        }
 
         boolean contains(char at) {
             return bits != null ? bits.get(at) : Arrays.binarySearch(listed, 0, count, at) >= 0;
@@ -87,7 +93,16 @@ public final class FrameSet {
             pages = Arrays.copyOf(pages, number + 1 + number / 8);
         }
         used.set(number);
-        return page(number).add((char) (frame & PAGE - 1));
+        Page page = page(number);
+        int before = page.bytes();
+        boolean isNew = page.add((char) (frame & PAGE - 1));
+        pageBytes += page.bytes() - before;
+        return isNew;
+    }
+
+    /** About how much memory it takes. Any thread may ask, and may be told an older number. */
+    public long bytes() {
+        return pageBytes + (long) Integer.BYTES * pages.length;
     }
 
     private Page page(int number) {
@@ -95,6 +110,7 @@ public final class FrameSet {
         if (page == null) {
             page = new Page();
             pages[number] = page;
+            pageBytes += page.bytes();
         }
         return page;
     }
@@ -123,6 +139,7 @@ public final class FrameSet {
         if (page.isEmpty()) {
             used.clear(number);
             pages[number] = null;
+            pageBytes -= page.bytes();
         }
         return last;
     }
@@ -131,6 +148,7 @@ public final class FrameSet {
     public void clear() {
         used.clear();
         pages = new Page[0];
+        pageBytes = 0;
     }
 
     /** Tells of every frame, by rising number. */

@@ -306,6 +306,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
         }
         session.times.sync(since, store::sync);
         session.store.acknowledge(covered);
+        sessions.weigh(session);
         lock.lock();
         try {
             durable = target;

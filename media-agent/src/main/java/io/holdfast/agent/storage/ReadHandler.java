@@ -104,6 +104,7 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
             Sessions.Use current = use;
             while (!ended && current != null && !wanted.isEmpty() && replies.isReady()) {
                 reply(current.session());
+                sessions.weigh(current.session());
             }
         } catch (IOException | RuntimeException e) {
             fail(e);

@@ -45,6 +45,14 @@ interface SessionStore {
     /** Whether a frame that the session has is one that every member of a pool keeps. */
     boolean isShared(ChunkId id);
 
+    /** About how much memory a client's session takes. */
+    default long bytes() {
+        return 0;
+    }
+
+    /** Forgets all, since its session has ended: a stream that stays open must not keep that memory. */
+    default void forget() {}
+
     /** Says what will be read next. */
     default void ahead(Collection<ChunkId> ids) throws IOException {}
 
@@ -158,8 +166,8 @@ interface SessionStore {
         private static final int AHEAD = 32;
 
         private final ClientView.Frames frames;
-        private final ClientView view;
-        private final boolean pooled;
+        private final Optional<ClientView.InPool> pool;
+        private volatile ClientView view;
         private final UUID client;
         private final Predicate<ChunkId> seen;
         private final boolean content;
@@ -175,7 +183,7 @@ interface SessionStore {
                 Optional<ClientView.InPool> pool) {
             this.frames = frames;
             this.view = new ClientView(frames, pieces, pool);
-            this.pooled = pool.isPresent();
+            this.pool = pool;
             this.client = client;
             this.named = named;
             this.seen = seen;
@@ -183,11 +191,22 @@ interface SessionStore {
         }
 
         private synchronized ClientView view() throws IOException {
+            ClientView now = view;
             if (!named.isEmpty()) {
-                var _ = view.add(client, named.stream().filter(seen).toList());
+                var _ = now.add(client, named.stream().filter(seen).toList());
                 named = List.of();
             }
-            return view;
+            return now;
+        }
+
+        @Override
+        public long bytes() {
+            return view.bytes();
+        }
+
+        @Override
+        public void forget() {
+            view = new ClientView(frames, List.of(), pool);
         }
 
         @Override
@@ -246,7 +265,7 @@ interface SessionStore {
 
         @Override
         public void ahead(Collection<ChunkId> ids) throws IOException {
-            if (pooled && content) {
+            if (pool.isPresent() && content) {
                 view().ahead(ids.stream().limit(AHEAD).toList());
             }
         }

@@ -13,6 +13,7 @@ import io.holdfast.chunk.ChunkStore;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,8 +28,10 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** The open sessions of a storage, bounded in number and in idle time. Thread-safe. */
+/** The open sessions of a storage, bounded in number, in idle time, and in the memory of each client's. Thread-safe. */
 final class Sessions {
     /** One session; {@link #close} ends one use of it. */
     static final class Session {
@@ -52,6 +55,9 @@ final class Sessions {
         private final long since;
         private volatile long lastUse;
         private volatile boolean ended;
+
+        /** Its memory when that of its client was last added up. */
+        private volatile long weighed;
 
         private Session(
                 PeerIdentity peer,
@@ -186,6 +192,7 @@ final class Sessions {
             if (!closed) {
                 closed = true;
                 session.lastUse = nanoClock.getAsLong();
+                weigh(session);
                 session.uses.decrementAndGet();
             }
         }
@@ -217,6 +224,13 @@ final class Sessions {
     /** The same of a job that has sent something and is not over: its agent can keep it open, and be given a new ticket. */
     private static final long OPEN_REMEMBERED_NANOS = TimeUnit.DAYS.toNanos(400);
 
+    /** So many sessions of a client go on whatever memory they take: a backup, and a restore beside it. */
+    private static final int ALWAYS_KEPT = 2;
+
+    /** A session is light while it takes less than this part of its client's memory. */
+    private static final int LIGHT = 256;
+
+    private static final Logger log = LoggerFactory.getLogger(StorageService.class);
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final int RELEASES = 2;
     private static final UUID NO_OPERATION = new UUID(0, 0);
@@ -230,6 +244,9 @@ final class Sessions {
     private final LongSupplier nanoClock;
     private final Opening opening;
     private final Consumer<UUID> release;
+
+    /** Memory for the sessions of one client. A test sets less. */
+    volatile long clientBytes = Runtime.getRuntime().maxMemory() / 8;
 
     /** Sessions that ended lately. */
     private final Map<UUID, Ended> ended = new ConcurrentHashMap<>();
@@ -400,6 +417,42 @@ final class Sessions {
         return use;
     }
 
+    /**
+     * Told when a session may have grown. A client chooses its pieces, and how many sessions walk them; so where these take
+     * too much together, some are ended: first those that nobody uses, then the youngest. Never a light one.
+     */
+    void weigh(Session grown) {
+        long light = clientBytes / LIGHT;
+        long bytes = grown.store.bytes();
+        if (bytes - grown.weighed < light) {
+            return;
+        }
+        grown.weighed = bytes;
+        record Heavy(Session session, long bytes, boolean used, long rank) {}
+        List<Heavy> heavy = new ArrayList<>();
+        for (Session session : open.values()) {
+            long takes = session.store.bytes();
+            if (session.peer.equals(grown.peer) && takes >= light) {
+                boolean used = session.uses.get() > 0;
+                heavy.add(new Heavy(session, takes, used, used ? -session.since : session.lastUse));
+            }
+        }
+        heavy.sort(Comparator.comparing(Heavy::used).thenComparingLong(Heavy::rank));
+        long all = heavy.stream().mapToLong(Heavy::bytes).sum();
+        for (int i = 0; i < heavy.size() - ALWAYS_KEPT && all > clientBytes; i++) {
+            Session session = heavy.get(i).session();
+            log.warn(
+                    "A session of job {} is ended: those of {} take {} bytes of memory, and may take {}. Run fewer of its"
+                            + " jobs at once, or give this server more memory (-Xmx)",
+                    session.spent.job,
+                    session.peer,
+                    all,
+                    clientBytes);
+            end(session);
+            all -= heavy.get(i).bytes();
+        }
+    }
+
     static io.grpc.StatusRuntimeException ended(UUID id) {
         return Errors.status(
                 ErrorDetail.Code.NOT_FOUND,
@@ -464,6 +517,7 @@ final class Sessions {
         session.ended = true;
         if (open.remove(session.id, session)) {
             slots.give(session.peer);
+            session.store.forget();
             ended.put(session.id, new Ended(session.uses, RELEASES));
             release.accept(session.id);
         }

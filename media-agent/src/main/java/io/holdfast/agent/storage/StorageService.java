@@ -118,7 +118,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private final EpochNamespace namespace;
     private final ContextCheck check;
     private final Tickets tickets;
-    private final Sessions sessions;
+    final Sessions sessions;
     private final Slots putStreams;
     private final Slots readStreams;
     private final Slots calls;

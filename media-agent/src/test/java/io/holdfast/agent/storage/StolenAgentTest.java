@@ -52,6 +52,7 @@ import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -69,6 +70,34 @@ class StolenAgentTest extends StorageContract {
     @Override
     StorageLimits limits() {
         return new StorageLimits(8, Duration.ofMinutes(5), 4, 4, 16, 1 << 20, 2);
+    }
+
+    /** One ticket opens many sessions, and each keeps bits for the frames that it knows: 4 kB here. */
+    @Test
+    void hisSessionsHaveOneBoundOfMemory() throws Exception {
+        service.sessions.clientBytes = 14_000;
+        List<byte[]> frames = IntStream.range(0, 600).mapToObj(i -> TestFrames.data(i, 8)).toList();
+        List<ChunkId> some = List.of(TestFrames.id(frames.getFirst()));
+        StorageSession victims = backup(agent(), 2);
+        putAll(agent(), victims, frames);
+        StorageClient evil = evil();
+        Ticket ticket = sign(backupTicket(1, "evil"));
+        List<StorageSession> his = new ArrayList<>();
+        for (int i = 0; i < 6; i++) {
+            nanos.incrementAndGet();
+            his.add(evil.openSession(new UUID(8, 1), OUTPUT, Purpose.BACKUP, ticket));
+            putAll(evil, his.getLast(), frames);
+        }
+
+        assertThat(service.openSessions()).isEqualTo(1 + 3);
+        assertThatThrownBy(() -> evil.missing(his.getFirst(), some))
+                .hasMessageContaining("is not open");
+        assertThat(evil.missing(his.getLast(), some).isEmpty()).isTrue();
+        assertThat(agent().missing(victims, some).isEmpty()).isTrue();
+
+        service.sessions.clientBytes = 1_000;
+        putAll(evil, evil.openSession(new UUID(8, 1), OUTPUT, Purpose.BACKUP, ticket), frames);
+        assertThat(service.openSessions()).as("two go on, however heavy").isEqualTo(1 + 2);
     }
 
     private StorageClient evil() {
