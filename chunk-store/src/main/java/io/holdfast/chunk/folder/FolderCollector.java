@@ -197,7 +197,9 @@ final class FolderCollector {
             for (int n = pieces.nextSetBit(0); n >= 0; n = pieces.nextSetBit(n + 1)) {
                 ChunkIndex.Located at = index.get(n);
                 PieceHeader piece = PieceHeader.parse(reader.read(at.id()));
-                if (piece.part() || !ended.disown(piece.job(), at.id())) {
+                if (piece.part()
+                        ? !ended.partless().contains(piece.job())
+                        : !ended.disown(piece.job(), at.id())) {
                     parts.add(n, piece);
                     roots.set(n, !piece.part() && !expired.contains(at.id()));
                 }
@@ -480,11 +482,11 @@ final class FolderCollector {
         for (int n = pieces.nextSetBit(0); n >= 0; n = pieces.nextSetBit(n + 1)) {
             ChunkIndex.Located at = index.get(n);
             PieceHeader piece = PieceHeader.parse(reader.read(at.id()));
-            if (piece.part()) {
+            if (piece.part() && !fates.dropsParts(piece.job())) {
                 parts.add(n, piece);
                 continue;
             }
-            GcPlan.Fate fate = fates.of(piece.job(), at.id());
+            GcPlan.Fate fate = piece.part() ? GcPlan.Fate.NOBODYS : fates.of(piece.job(), at.id());
             if (!fate.equals(GcPlan.Fate.NOBODYS)) {
                 parts.add(n, piece);
             }

@@ -3,6 +3,7 @@ package io.holdfast.chunk.gc;
 import io.holdfast.chunk.ChunkId;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -11,14 +12,21 @@ import java.util.UUID;
  * it. An agent that died between commit and report leaves one; a stolen one could leave thousands.
  *
  * @param pieces by job; empty where a job has reported none
+ * @param partless those of them whose part pieces are nobody's, too: their client is revoked
  */
-public record EndedJobs(Map<UUID, Optional<ChunkId>> pieces) {
+public record EndedJobs(Map<UUID, Optional<ChunkId>> pieces, Set<UUID> partless) {
     /** Knows of none: every whole piece is somebody's. */
     public static final EndedJobs NONE = new EndedJobs(Map.of());
 
-    /** Copies the map. */
+    /** Copies both. */
     public EndedJobs {
         pieces = Map.copyOf(pieces);
+        partless = Set.copyOf(partless);
+    }
+
+    /** Whose parts end by themselves. */
+    public EndedJobs(Map<UUID, Optional<ChunkId>> pieces) {
+        this(pieces, Set.of());
     }
 
     /** Whether a whole piece is nobody's. */

@@ -86,6 +86,11 @@ public record GcPlan(
         /** Of one that a job has made. */
         Fate of(UUID job, ChunkId header);
 
+        /** Whether a job's part pieces are nobody's, see {@link EndedJobs}. */
+        default boolean dropsParts(UUID job) {
+            return false;
+        }
+
         /** Called before each piece and node is walked, so it must be cheap. @throws IOException when nobody waits for the plan any more */
         default void requireWanted() throws IOException {}
     }

@@ -166,6 +166,24 @@ class FolderSweepTest {
         assertThat(ids(part)).noneMatch(this::holds);
     }
 
+    @Test
+    void thePartOfARevokedClientGoesAtOnce() throws Exception {
+        List<byte[]> part = new ArrayList<>(Samples.pieceFrames(1, 30));
+        PieceHeader header = PieceHeader.parse(part.removeLast());
+        part.add(Samples.like(header, header.record(), true).frame());
+        day = header.record().backupTimeMicros() / DAY;
+        put(Samples.SESSION, part);
+        store.release(Samples.SESSION);
+        EndedJobs ended =
+                new EndedJobs(Map.of(header.job(), Optional.empty()), Set.of(header.job()));
+        for (int i = 0; i < 2; i++) {
+            day += 2;
+            store.mark(order(), Set.of(), ended);
+        }
+        assertThat(sweep()).isInstanceOf(GcEffect.Delete.class);
+        assertThat(ids(part)).noneMatch(this::holds);
+    }
+
     /** A job that failed after its commit has left a piece that no catalog will ever name. */
     @Test
     void whatAJobDidNotReportGoesOnceItIsOver() throws Exception {

@@ -14,6 +14,7 @@ import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.Pools;
 import io.holdfast.node.record.RecordView;
+import io.holdfast.replication.state.Awaited;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.DivergentJob;
@@ -203,7 +204,7 @@ public final class StoreCollectors {
 
     /**
      * The backups that have been over for {@link #LEFT_BEHIND}, each with the piece it made: whatever else it has
-     * committed is garbage. One that made none may have reported a part piece; those end by themselves. Left out are those of which a return has found two pieces: people look into them.
+     * committed is garbage. One that made none may have reported a part piece; those end by themselves, and at once where its client is revoked. Left out are those of which a return has found two pieces: people look into them.
      */
     public static EndedJobs ended(ClusterState state, long nowMicros) {
         Set<UUID> disputed =
@@ -212,16 +213,24 @@ public final class StoreCollectors {
                         .filter(job -> job.fate() == DivergentJob.Fate.CORRUPTION)
                         .map(DivergentJob::job)
                         .collect(Collectors.toSet());
-        return new EndedJobs(
+        List<JobRecord> over =
                 state.jobs().stream()
                         .filter(job -> job.kind().equals("backup") && !disputed.contains(job.id()))
                         .filter(job -> isOver(job, nowMicros, LEFT_BEHIND))
+                        .toList();
+        Awaited awaited = new Awaited(state);
+        return new EndedJobs(
+                over.stream()
                         .collect(
                                 Collectors.toMap(
                                         JobRecord::id,
                                         job ->
                                                 job.pieceHeader()
-                                                        .filter(_ -> job.state().isComplete()))));
+                                                        .filter(_ -> job.state().isComplete()))),
+                over.stream()
+                        .filter(job -> !awaited.includes(job))
+                        .map(JobRecord::id)
+                        .collect(Collectors.toSet()));
     }
 
     private static boolean isOver(JobRecord job, long nowMicros, Duration since) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.proto.v1.CollectorStatusReply;
 import io.holdfast.agent.proto.v1.GcStanding;
+import io.holdfast.agent.storage.CollectorClient;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
@@ -123,6 +124,12 @@ class GarbageOrdersTest {
         long later = cluster.now() + 2 * 3_600_000_000L;
         assertThat(StoreCollectors.ended(cluster.state(), later).disown(failed.id(), reported))
                 .isTrue();
+        assertThat(StoreCollectors.ended(cluster.state(), later).partless()).isEmpty();
+
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
+        EndedJobs ended = StoreCollectors.ended(cluster.state(), later);
+        assertThat(ended.partless()).contains(failed.id());
+        assertThat(CollectorClient.proto(ended)).anyMatch(one -> one.getPartless());
     }
 
     // ---------------------------------------------------------------- sessions without end

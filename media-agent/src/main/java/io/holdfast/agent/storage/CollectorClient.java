@@ -115,6 +115,7 @@ public final class CollectorClient {
                         EndedJob.newBuilder()
                                 .setJob(Wire.bytes(job.getKey()))
                                 .setPiece(job.getValue().map(Wire::bytes).orElse(ByteString.EMPTY))
+                                .setPartless(ended.partless().contains(job.getKey()))
                                 .build())
                 .toList();
     }

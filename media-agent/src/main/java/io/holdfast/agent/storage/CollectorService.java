@@ -57,6 +57,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -258,7 +259,12 @@ public final class CollectorService extends CollectorGrpc.CollectorImplBase
                             ? Optional.empty()
                             : Optional.of(Wire.chunkId(job.getPiece())));
         }
-        return new EndedJobs(pieces);
+        return new EndedJobs(
+                pieces,
+                jobs.stream()
+                        .filter(EndedJob::getPartless)
+                        .map(job -> Wire.uuid(job.getJob(), "job id"))
+                        .collect(Collectors.toSet()));
     }
 
     private GcEvent.Order order(Epoch epoch, GcOrder order) {
@@ -474,6 +480,11 @@ public final class CollectorService extends CollectorGrpc.CollectorImplBase
                                     return ended.disown(job, id)
                                             ? GcPlan.Fate.NOBODYS
                                             : fates.getOrDefault(id, unknown);
+                                }
+
+                                @Override
+                                public boolean dropsParts(UUID job) {
+                                    return ended.partless().contains(job);
                                 }
 
                                 @Override
