@@ -449,8 +449,8 @@ public final class ClientView {
             throw new StoreException.Missing(
                     "Chunk "
                             + id
-                            + " is not in this store"
-                            + (content ? "" : ", or is content, which only a restore reads"));
+                            + (content ? "" : " is content, which only a restore reads, or")
+                            + " is not in this store");
         }
         return reached;
     }

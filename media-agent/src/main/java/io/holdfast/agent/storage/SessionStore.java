@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** A storage's store as one session may use it. Thread-safe. */
 interface SessionStore {
@@ -51,7 +52,7 @@ interface SessionStore {
     }
 
     /** Forgets all, since its session has ended: a stream that stays open must not keep that memory. */
-    default void forget() {}
+    default void forget(UUID session) {}
 
     /** Says what will be read next. */
     default void ahead(Collection<ChunkId> ids) throws IOException {}
@@ -168,6 +169,7 @@ interface SessionStore {
         private final ClientView.Frames frames;
         private final Optional<ClientView.InPool> pool;
         private volatile ClientView view;
+        private volatile @Nullable UUID ended;
         private final UUID client;
         private final Predicate<ChunkId> seen;
         private final boolean content;
@@ -192,6 +194,10 @@ interface SessionStore {
 
         private synchronized ClientView view() throws IOException {
             ClientView now = view;
+            UUID session = ended;
+            if (session != null) {
+                throw Sessions.ended(session);
+            }
             if (!named.isEmpty()) {
                 var _ = now.add(client, named.stream().filter(seen).toList());
                 named = List.of();
@@ -205,7 +211,8 @@ interface SessionStore {
         }
 
         @Override
-        public void forget() {
+        public void forget(UUID session) {
+            ended = session;
             view = new ClientView(frames, List.of(), pool);
         }
 

@@ -517,7 +517,7 @@ final class Sessions {
         session.ended = true;
         if (open.remove(session.id, session)) {
             slots.give(session.peer);
-            session.store.forget();
+            session.store.forget(session.id);
             ended.put(session.id, new Ended(session.uses, RELEASES));
             release.accept(session.id);
         }
