@@ -9,14 +9,37 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.record.Catalogs;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.replication.pool.PoolRecord.Word;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Endpoint;
+import java.lang.ref.Reference;
+import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class PieceWordsTest {
+    /** Each storage asks again and again, and the record is another one after each entry. */
+    @Test
+    void noStateOfTheRecordIsKeptForHavingBeenAskedAbout() {
+        PieceWords words = new PieceWords(_ -> new Catalogs<>(List.of(), Map.of(), 0));
+        WeakReference<ClusterState> asked = askedOnce(words);
+
+        for (int i = 0; i < 5 && !asked.refersTo(null); i++) {
+            System.gc();
+        }
+
+        assertThat(asked.refersTo(null)).as("let go").isTrue();
+        Reference.reachabilityFence(words);
+    }
+
+    private static WeakReference<ClusterState> askedOnce(PieceWords words) {
+        ClusterState state = TestCluster.create().state();
+        assertThat(words.givenUp(state)).isEmpty();
+        return new WeakReference<>(state);
+    }
+
     @Test
     void aPieceIsNobodysOnlyWhenAllCatalogsAnswerAndNoneHasItsFrame() {
         TestCluster cluster = TestCluster.create();

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
 /**
@@ -57,7 +58,17 @@ public final class Awaited {
 
     /** Whether a client was revoked since a time, in epoch microseconds. */
     public boolean isRevokedSince(UUID client, long micros) {
+        return isRevokedSince(until, client, micros);
+    }
+
+    private static boolean isRevokedSince(Map<UUID, Long> until, UUID client, long micros) {
         return micros / 1_000_000 <= until.getOrDefault(client, -1L);
+    }
+
+    /** The same without a reference to the state, so that it can be kept under that state. */
+    BiPredicate<UUID, Long> revokedSince() {
+        Map<UUID, Long> known = until;
+        return (client, micros) -> isRevokedSince(known, client, micros);
     }
 
     /** Whether the other site is to have the piece of a job that is not protected. */

@@ -212,7 +212,7 @@ public final class ClusterState {
 
     /** Tells of a client and a time, in epoch microseconds, whether its agents were revoked since. Reads all revocations once. */
     public BiPredicate<UUID, Long> revokedSince() {
-        return new Awaited(this)::isRevokedSince;
+        return new Awaited(this).revokedSince();
     }
 
     /** The completed jobs whose pieces were lost with a storage. */
