@@ -1,6 +1,7 @@
 package io.holdfast.replication.state;
 
 import com.google.protobuf.ByteString;
+import io.holdfast.agent.Memo;
 import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.modeswitch.Profile;
 import io.holdfast.modeswitch.ResolveTable;
@@ -72,6 +73,9 @@ public final class ClusterState {
     public static final int VERSION = 1;
 
     private static final ClusterState EMPTY = new ClusterState(new Sections());
+
+    /** Lists ask for each row, and the answer lies behind all pieces that have waited for a lost site. */
+    private static final Memo<ClusterState, Optional<JobRecord>> KEPT_FROM = new Memo<>();
 
     private final Sections s;
     private volatile @Nullable ByteString hash;
@@ -178,16 +182,15 @@ public final class ClusterState {
      * piece, that was protected by then.
      */
     public boolean isForgotten(UUID job) {
-        return s.jobs.dropped > 0
-                && !s.jobs.byId.containsKey(job)
-                && s.jobs.nextToForget()
-                        .filter(oldest -> job.compareTo(oldest.id()) < 0)
-                        .isPresent();
+        return !s.jobs.byId.containsKey(job)
+                && keepsJobsFrom().filter(oldest -> job.compareTo(oldest.id()) < 0).isPresent();
     }
 
     /** The job from which on, by id, the record has all; empty while it has forgotten none. */
     public Optional<JobRecord> keepsJobsFrom() {
-        return s.jobs.dropped > 0 ? s.jobs.nextToForget() : Optional.empty();
+        return s.jobs.dropped > 0
+                ? KEPT_FROM.of(this, _ -> s.jobs.nextToForget())
+                : Optional.empty();
     }
 
     /** The jobs that are open. */

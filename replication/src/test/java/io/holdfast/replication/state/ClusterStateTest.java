@@ -128,6 +128,9 @@ class ClusterStateTest {
         assertThat(state.jobs().size()).isLessThan(ClusterState.MAX_JOBS + 101);
         assertThat(state.isForgotten(id(200))).as("or its piece is not shown protected").isTrue();
         assertThat(state.isForgotten(id(2_000))).isFalse();
+        assertThat(state.keepsJobsFrom())
+                .as("looked for once: a list asks for each of its rows")
+                .isSameAs(state.keepsJobsFrom());
     }
 
     /** Such a node applies the same entries, and must come to the same state. */
