@@ -66,6 +66,7 @@ public final class IgniteGrids implements Grids {
             Path work,
             Grid.Answers answers,
             Alarms alarms) {
-        return new IgniteGrid(storage, hosts, work, answers, alarms).start();
+        return new IgniteGrid(storage, hosts, work, answers, alarms, IgniteGrid.START_LOOKS)
+                .start();
     }
 }

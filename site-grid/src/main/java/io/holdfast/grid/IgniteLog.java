@@ -6,7 +6,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts all that Ignite says below DEBUG's line: it warns of each stranger at its ports, with a stack trace, and of what a pool
+ * Puts all that Ignite says below DEBUG's line: it warns of each connection that ends, with a stack trace, and of what a pool
  * does not use. What a person must know, {@link IgniteGrid} says.
  */
 final class IgniteLog implements IgniteLogger {

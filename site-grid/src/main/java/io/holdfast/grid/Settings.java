@@ -1,6 +1,5 @@
 package io.holdfast.grid;
 
-import io.holdfast.agent.Listening;
 import io.holdfast.agent.grid.Grid;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -8,6 +7,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -16,14 +16,16 @@ import org.apache.ignite.configuration.DataStorageConfiguration;
 import org.apache.ignite.configuration.IgniteConfiguration;
 import org.apache.ignite.configuration.SystemDataRegionConfiguration;
 import org.apache.ignite.plugin.segmentation.SegmentationPolicy;
-import org.apache.ignite.spi.communication.tcp.TcpCommunicationSpi;
 import org.apache.ignite.spi.discovery.tcp.TcpDiscoverySpi;
 import org.apache.ignite.spi.discovery.tcp.ipfinder.vm.TcpDiscoveryVmIpFinder;
 import org.apache.ignite.spi.metric.noop.NoopMetricExporterSpi;
 
-/** An Ignite node with two ports, no cache, nothing on disk that counts, and no say over its process. */
+/** An Ignite node with no port of its own, no cache, nothing on disk that counts, and no say over its process. */
 final class Settings {
     private static final long REGION_BYTES = 16 << 20;
+
+    /** A node that never ends keeps its name. */
+    private static final AtomicLong LIVES = new AtomicLong();
 
     private Settings() {}
 
@@ -35,16 +37,10 @@ final class Settings {
             String self,
             Supplier<SortedMap<String, String>> hosts,
             Path work,
-            SSLContext door,
+            Porch porch,
             Consumer<String> failed) {
         String host = hosts.get().getOrDefault(self, "localhost");
-        TcpCommunicationSpi communication = new TcpCommunicationSpi();
-        communication.setLocalPort(Grid.PORT + 1);
-        communication.setLocalPortRange(0);
-        communication.setSelectorsCount(1);
-        communication.setMessageQueueLimit(64);
-        Strangers strangers = new Strangers(communication);
-        SSLContext tls = strangers.around(door);
+        SSLContext tls = Admitted.by(porch);
         TcpDiscoverySpi discovery =
                 new TcpDiscoverySpi() {
                     // By name, where Ignite would shuffle them: of two grids, everybody joins the
@@ -63,18 +59,17 @@ final class Settings {
                 .setLocalPortRange(0)
                 .setJoinTimeout(30_000)
                 .setIpFinder(new TcpDiscoveryVmIpFinder(true));
-        discovery.addIncomeConnectionListener(strangers::greet);
         return new IgniteConfiguration()
-                .setIgniteInstanceName(self + "@" + host)
+                .setIgniteInstanceName(self + "@" + host + "#" + LIVES.incrementAndGet())
                 .setConsistentId(self)
-                .setLocalHost(Listening.host(host))
+                .setLocalHost(porch.host())
                 .setAddressResolver(bound -> List.of(new InetSocketAddress(host, bound.getPort())))
                 .setMetricExporterSpi(new NoopMetricExporterSpi())
                 .setWorkDirectory(work.toAbsolutePath().toString())
                 .setClassLoader(Settings.class.getClassLoader())
                 .setGridLogger(new IgniteLog())
                 .setDiscoverySpi(discovery)
-                .setCommunicationSpi(communication)
+                .setCommunicationSpi(new Post(porch, hosts, failed))
                 .setSslContextFactory(() -> tls)
                 .setPeerClassLoadingEnabled(false)
                 .setConnectorConfiguration(null)

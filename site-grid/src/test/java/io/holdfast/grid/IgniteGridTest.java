@@ -4,14 +4,24 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import io.holdfast.agent.grid.Grid;
 import io.holdfast.agent.grid.Grids;
 import io.holdfast.agent.pki.CertificateAuthority;
+import io.holdfast.agent.tls.OpenConnections;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.net.StandardSocketOptions;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -24,21 +34,27 @@ import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import org.apache.ignite.Ignite;
 import org.apache.ignite.IgniteException;
-import org.apache.ignite.Ignition;
 import org.apache.ignite.lang.IgniteRunnable;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Real Ignite nodes in this process, each on a loopback address of its own. */
 @Tag("slow")
@@ -47,9 +63,10 @@ class IgniteGridTest {
     private static final Duration YEAR = Duration.ofDays(365);
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final String A = "127.94.0.1";
-    private static final Map<String, String> TWO = Map.of("a", A, "b", "127.94.0.2");
-    private static final Map<String, String> THREE =
-            Map.of("a", A, "b", "127.94.0.2", "c", "127.94.0.3");
+    private static final String B = "127.94.0.2";
+    private static final String STRANGER = "127.94.0.66";
+    private static final Map<String, String> TWO = Map.of("a", A, "b", B);
+    private static final Map<String, String> THREE = Map.of("a", A, "b", B, "c", "127.94.0.3");
     private static volatile boolean ran;
 
     private final CertificateAuthority issuer = issuer();
@@ -127,6 +144,9 @@ class IgniteGridTest {
         await(() -> a.present().equals(THREE.keySet()));
         awaitAnswer(a, "b");
         awaitAnswer(c, "a");
+        String much = "x".repeat(Grid.MAX_BYTES - 100);
+        assertThat(c.ask("a", much.getBytes(UTF_8), LIMIT).get())
+                .isEqualTo(("a heard " + much).getBytes(UTF_8));
         assertThat(ask(c, "c")).isEqualTo("c heard you");
         assertThatThrownBy(() -> c.ask("a", new byte[0], LIMIT).get())
                 .hasMessageContaining("nothing was asked");
@@ -180,7 +200,7 @@ class IgniteGridTest {
         assertThat(alarms).anyMatch(who -> who.endsWith("/agent/b"));
         awaitAnswer(a, "b");
 
-        Ignite node = Ignition.ignite("a@" + A);
+        Ignite node = Objects.requireNonNull(((IgniteGrid) a).ignite());
         assertThatThrownBy(() -> node.compute(node.cluster().forRemotes()).run(new Other()))
                 .isInstanceOf(IgniteException.class);
         assertThat(ran).as("a class that is not listed was read").isFalse();
@@ -194,7 +214,9 @@ class IgniteGridTest {
     }
 
     private static boolean getsIn(SSLContext tls, int port) {
-        try (SSLSocket socket = (SSLSocket) tls.getSocketFactory().createSocket(A, port)) {
+        try (SSLSocket socket =
+                (SSLSocket)
+                        tls.getSocketFactory().createSocket(A, port, InetAddress.getByName(B), 0)) {
             socket.startHandshake();
             socket.setSoTimeout(3_000);
             return socket.getInputStream().read() >= 0;
@@ -209,11 +231,12 @@ class IgniteGridTest {
     private static void floodLeavesFew(int port) throws Exception {
         List<Socket> flood = new ArrayList<>();
         try {
-            for (int n = 0; n < 3 * Strangers.MOST; n++) {
-                flood.add(new Socket(A, port));
+            for (int n = 0; n < OpenConnections.STRANGERS + 50; n++) {
+                flood.add(new Socket(A, port, InetAddress.getByName(B), 0));
             }
             await(() ->
-                    flood.stream().filter(IgniteGridTest::isOpen).count() <= Strangers.MOST + 1);
+                    flood.stream().filter(IgniteGridTest::isOpen).count()
+                            <= OpenConnections.STRANGERS);
             assertThat(flood).anyMatch(IgniteGridTest::isOpen);
         } finally {
             for (Socket socket : flood) {
@@ -271,7 +294,7 @@ class IgniteGridTest {
         long before = liveBytes();
         Deque<Socket> open = new ArrayDeque<>();
         for (int i = 0; i < 8_000; i++) {
-            Socket socket = new Socket(A, Grid.PORT + 1);
+            Socket socket = new Socket(A, Grid.PORT + 1, InetAddress.getByName(A), 0);
             socket.setSoLinger(true, 0);
             open.add(socket);
             if (open.size() > 200) {
@@ -282,6 +305,136 @@ class IgniteGridTest {
         for (Socket socket : open) {
             socket.close();
         }
+    }
+
+    /** At both ports and without any certificate: from a stranger's address, and from that of the member who joins. */
+    @Test
+    @Timeout(300)
+    void aMemberGetsInWhileSomebodyFloods() throws Exception {
+        Grid a = start("a", TWO);
+        await(() -> ((IgniteGrid) a).ignite() != null);
+        int before = files();
+        AtomicBoolean going = new AtomicBoolean(true);
+        AtomicLong made = new AtomicLong();
+        List<Thread> floods = new ArrayList<>();
+        for (int port : List.of(Grid.PORT, Grid.PORT + 1)) {
+            for (String from : List.of(STRANGER, B)) {
+                floods.add(
+                        Thread.ofPlatform().daemon().start(() -> flood(from, port, going, made)));
+            }
+        }
+        try {
+            Grid b = start("b", TWO);
+            awaitAnswer(a, "b");
+            await(() -> {
+                assertThat(files() - before).isLessThan(1_200);
+                assertThat(ask(a, "b")).isEqualTo("b heard you");
+                assertThat(ask(b, "a")).isEqualTo("a heard you");
+                return made.get() > 30_000;
+            });
+        } finally {
+            going.set(false);
+            for (Thread flood : floods) {
+                flood.join();
+            }
+        }
+        await(() -> files() - before < 50);
+    }
+
+    /** 1,000 connections a second, of which 100 are open. */
+    private static void flood(String from, int port, AtomicBoolean going, AtomicLong made) {
+        Deque<SocketChannel> open = new ArrayDeque<>();
+        for (long due = System.nanoTime(); going.get(); due += 1_000_000) {
+            LockSupport.parkNanos(due - System.nanoTime());
+            try {
+                if (open.size() >= 100) {
+                    open.remove().close();
+                }
+                SocketChannel socket = SocketChannel.open();
+                open.add(socket);
+                socket.configureBlocking(false);
+                socket.setOption(StandardSocketOptions.SO_LINGER, 0);
+                socket.bind(new InetSocketAddress(from, 0));
+                socket.connect(new InetSocketAddress(A, port));
+                made.incrementAndGet();
+            } catch (IOException e) {
+                // the next one
+            }
+        }
+        open.forEach(Porch::shut);
+    }
+
+    private static int files() {
+        return Objects.requireNonNull(new java.io.File("/proc/self/fd").list()).length;
+    }
+
+    /** What the grids warn of while this runs. */
+    private static void hearing(ThrowingConsumer<List<String>> test) {
+        List<String> lines = new CopyOnWriteArrayList<>();
+        AppenderBase<ILoggingEvent> ear =
+                new AppenderBase<>() {
+                    @Override
+                    protected void append(ILoggingEvent event) {
+                        if (event.getLevel() == Level.WARN) {
+                            lines.add(event.getFormattedMessage());
+                        }
+                    }
+                };
+        ear.start();
+        Logger log = (Logger) LoggerFactory.getLogger("io.holdfast.grid");
+        log.addAppender(ear);
+        try {
+            test.accept(lines);
+        } finally {
+            log.detachAppender(ear);
+        }
+    }
+
+    @Test
+    void aMemberFromAnotherAddressIsRefusedAndBothSaySo() {
+        hearing(lines -> {
+            Grid a = start("a", Map.of("a", A, "b", STRANGER));
+            await(() -> ((IgniteGrid) a).ignite() != null);
+            start("b", TWO);
+            await(() ->
+                    lines.stream()
+                            .anyMatch(line ->
+                                    line.startsWith("Storage a is not in this member's grid")
+                                            && line.contains("comes from " + B)));
+            assertThat(lines).anyMatch(line -> line.startsWith("Refused " + B + " at port 9874"));
+            for (int port : List.of(Grid.PORT, Grid.PORT + 1)) {
+                assertThat(getsIn(identity("storage", "b").sslContext(), port)).isFalse();
+            }
+            a.members(TWO);
+            awaitAnswer(a, "b");
+        });
+    }
+
+    @Test
+    void aNodeThatHangsWhileItStartsIsStoppedAndStartedAnew() {
+        hearing(lines -> {
+            Grid a = start("a", TWO);
+            await(() -> ((IgniteGrid) a).ignite() != null);
+            // It joins, and then waits for an answer to a message that never leaves.
+            Map<String, String> wrong = Map.of("a", STRANGER, "b", B, "z", A);
+            IgniteGrid b =
+                    new IgniteGrid(
+                                    identity("storage", "b"),
+                                    wrong,
+                                    folder.resolve("b"),
+                                    question -> question,
+                                    (_, _, _) -> {},
+                                    10)
+                            .start();
+            grids.add(b);
+            await(() -> a.present().contains("b"));
+            await(() -> lines.stream().anyMatch(line -> line.contains("has not started in 10")));
+            assertThat(lines).noneMatch(line -> line.contains("has not stopped"));
+            new ServerSocket(Grid.PORT, 1, InetAddress.getByName(B)).close();
+            new ServerSocket(Grid.PORT + 1, 1, InetAddress.getByName(B)).close();
+            b.members(TWO);
+            awaitAnswer(b, "a");
+        });
     }
 
     private static long liveBytes() {
