@@ -26,7 +26,7 @@ public interface ChunkStore extends AutoCloseable {
 
     /**
      * Appends a frame, unless the store already holds it. Its header and structure are checked; its id
-     * is what its bytes say. Not durable yet. A frame that another session is appending counts
+     * is what its bytes say. Not durable yet, though a store may sync by itself. A frame that another session is appending counts
      * as held: false is answered, and the caller's {@link #sync} covers it. A held frame that was
      * found damaged counts as not held, so that appending it again repairs the store.
      *

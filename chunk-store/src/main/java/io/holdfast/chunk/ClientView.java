@@ -66,6 +66,11 @@ public final class ClientView {
 
         /** Changes whenever a frame was found damaged or was removed. */
         long generation();
+
+        /** About how much memory the store takes for the pins of this session alone. */
+        default long pinBytes() {
+            return 0;
+        }
     }
 
     /** Lends what another store lends; whoever changes something overrides it. */
@@ -95,6 +100,11 @@ public final class ClientView {
         @Override
         public long generation() {
             return lent.generation();
+        }
+
+        @Override
+        public long pinBytes() {
+            return lent.pinBytes();
         }
 
         @Override
@@ -228,11 +238,13 @@ public final class ClientView {
         }
     }
 
-    /** About how much memory it takes, with its pins at the store. Waits for no walk. */
+    /**
+     * About how much memory it takes, with its pins at the store: at least as much as what it knows, and more for frames that
+     * were never acknowledged. Waits for no walk.
+     */
     public long bytes() {
-        return 2 * (sent.bytes() + below.bytes() + readable.bytes())
-                + complete.bytes()
-                + gone.bytes();
+        long known = sent.bytes() + below.bytes() + readable.bytes();
+        return known + Math.max(known, frames.pinBytes()) + complete.bytes() + gone.bytes();
     }
 
     /** Which of these the view lacks; bit i stands for {@code ids.get(i)}. */

@@ -59,6 +59,12 @@ public final class ReadOnlyView implements ChunkStore {
                 throw readOnly();
             }
 
+            // All sessions of this view have their pins together.
+            @Override
+            public long pinBytes() {
+                return 0;
+            }
+
             @Override
             public void appendPiece(byte[] frame) throws IOException {
                 throw readOnly();

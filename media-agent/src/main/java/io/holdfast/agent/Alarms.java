@@ -18,6 +18,9 @@ public interface Alarms {
     /** A session with a storage without a ticket that allows it, or beyond what its ticket allows. */
     String TICKET = "ticket";
 
+    /** What an agent has sent to be stored is no frame, or no frame that it may send so. */
+    String NO_FRAME = "no-frame";
+
     /** A request to the REST API that is not for whoever sends it. */
     String REQUEST = "request";
 

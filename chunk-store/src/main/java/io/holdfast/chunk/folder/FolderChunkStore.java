@@ -626,6 +626,11 @@ public final class FolderChunkStore implements CollectedStore {
         }
 
         @Override
+        public long pinBytes() {
+            return collector.pinBytes(session);
+        }
+
+        @Override
         public int find(ChunkId id) {
             int number = durable(id);
             return number >= 0 && index.whole(number) ? index.first(number) : -1;

@@ -117,6 +117,10 @@ final class FolderCollector {
         return number >= 0 && pin(session, number) ? number : -1;
     }
 
+    synchronized long pinBytes(UUID session) {
+        return fossils.pinBytes(session);
+    }
+
     synchronized void begin(UUID session) {
         if (sessions.add(session)) {
             step(new GcEvent.SessionOpened(session));

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * acknowledgements see only what is published. An id that is being written by another session is not
  * written again: the second append answers false, and its sync covers the first one's frame. A pack
  * that would outgrow its limit is rolled: the next sync fsyncs it before the new pack, so that frames
- * become durable in the order of the log, and then writes its index.
+ * become durable in the order of the log, and then writes its index. Where nobody syncs, an append does,
+ * before the rows of such packs fill the heap.
  *
  * <p><b>Disk full.</b> The part of the frame that was written is cut off again and {@link
  * StoreException.Full} thrown; frames appended before stay, and the store works on when there is space.
@@ -72,6 +73,9 @@ final class PackWriter {
 
     /** Smaller packs are for tests, which want to know where they end. */
     private static final int SLACK_FROM_BYTES = 2 << 20;
+
+    /** Of frames in rolled packs that are not durable. */
+    private static final int MOST_UNSYNCED = 2 * PackFormat.MAX_FRAMES;
 
     /** Where a frame stands, and whether it was appended just now. */
     record Appended(int number, boolean isNew) {}
@@ -193,6 +197,9 @@ final class PackWriter {
         }
         lock.lock();
         try {
+            if (isSyncOverdue()) {
+                var _ = syncPacks();
+            }
             requireWritable();
             held = index.mayHaveSince(id, looked) ? collector.pin(session, id) : -1;
             if (held >= 0) {
@@ -211,6 +218,13 @@ final class PackWriter {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** The tail's frames do not count, so this begins where a pack has ended, and no client knows when. */
+    private boolean isSyncOverdue() {
+        return tail != null
+                && !rolled.isEmpty()
+                && index.size() - tail.entries.size() - index.durable() >= MOST_UNSYNCED;
     }
 
     private boolean hasRoom(OpenPack pack, int frameBytes) {
@@ -302,19 +316,24 @@ final class PackWriter {
         repeated.sync();
         lock.lock();
         try {
-            int target = index.size();
-            while (true) {
-                requireWritable();
-                if (index.durable() >= target) {
-                    return durableEnd;
-                }
-                if (!syncing) {
-                    return lead();
-                }
-                synced.awaitUninterruptibly();
-            }
+            return syncPacks();
         } finally {
             lock.unlock();
+        }
+    }
+
+    /** Called and left with the lock held; others get it meanwhile. */
+    private LogPosition syncPacks() throws IOException {
+        int target = index.size();
+        while (true) {
+            requireWritable();
+            if (index.durable() >= target) {
+                return durableEnd;
+            }
+            if (!syncing) {
+                return lead();
+            }
+            synced.awaitUninterruptibly();
         }
     }
 

@@ -68,6 +68,12 @@ public final class Fossils {
         return true;
     }
 
+    /** About how much memory the pins of a session take. */
+    public long pinBytes(UUID session) {
+        FrameSet some = pins.get(session);
+        return some == null ? 0 : some.bytes();
+    }
+
     /** Ends the pins of a session. */
     public void release(UUID session) {
         pins.remove(session);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ChunkStoreContractTest;
+import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Samples;
 import java.io.RandomAccessFile;
@@ -16,6 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -103,6 +105,35 @@ class FolderChunkStoreTest extends ChunkStoreContractTest {
                     .allSatisfy(end ->
                             assertThat(end).isBetween((7L << 18) - 2L * frame.length, 2L << 20));
         }
+    }
+
+    /** Their rows would stay in the heap, until all clients are refused. */
+    @Test
+    @Tag("slow")
+    void framesThatNobodySyncsDoNotPileUp() throws Exception {
+        try (FolderChunkStore large =
+                FolderChunkStore.open(folder.resolve("large"), FolderChunkStore.Options.DEFAULT)) {
+            byte[] frame = Samples.dataFrame(sealer, 1, 1);
+            for (int i = 0; i < 3 * PackFormat.MAX_FRAMES + 2; i++) {
+                ByteBuffer.wrap(frame).putInt(frame.length - 4, i);
+                large.append(Samples.SESSION, frame, 0, frame.length);
+            }
+            assertThat(large.usage().frames()).isGreaterThanOrEqualTo(2 * PackFormat.MAX_FRAMES);
+        }
+    }
+
+    /** They are pinned all the same. */
+    @Test
+    void framesThatWereNeverAcknowledgedCountInTheMemoryOfAView() throws Exception {
+        ClientView view = new ClientView(store.frames(Samples.SESSION), List.of());
+        byte[] frame = Samples.dataFrame(sealer, 1, 1);
+        for (int i = 0; i < 600; i++) {
+            ByteBuffer.wrap(frame).putInt(frame.length - 4, i);
+            view.append(frame, 0, frame.length);
+        }
+        assertThat(view.bytes()).isGreaterThan(2048);
+        store.release(Samples.SESSION);
+        assertThat(view.bytes()).isLessThan(2048);
     }
 
     @Override

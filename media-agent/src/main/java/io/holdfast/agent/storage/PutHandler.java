@@ -2,12 +2,15 @@ package io.holdfast.agent.storage;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.Alarms;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.PutReply;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.ContextCheck;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.gc.FrameSet;
 import java.io.IOException;
@@ -17,15 +20,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One stream of frames. The call's thread appends the frames of a request and only then asks for the
  * next, so one request is in memory. A second thread syncs behind it and acknowledges: while one fsync runs, frames
  * gather for the next. When too much is written and not yet durable, no more frames are asked for.
  *
+ * <p>However a stream ends, what it has appended is synced before its place is free for another one.
+ *
  * <p>An agent's session knows a frame from its acknowledgement on, and {@link AnswerTimes} says when that is.
  */
 final class PutHandler implements StreamObserver<PutFrames> {
+    private static final Logger log = LoggerFactory.getLogger(StorageService.class);
     private static final long GATHER_BYTES = 4 << 20;
     private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
 
@@ -40,6 +48,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
     private final ChunkStore store;
     private final ContextCheck check;
     private final Sessions sessions;
+    private final Alarms alarms;
     private final Slots streams;
     private final long unsyncedBound;
     private final PeerIdentity peer;
@@ -59,10 +68,14 @@ final class PutHandler implements StreamObserver<PutFrames> {
     private boolean halfClosed;
     private boolean ended;
 
+    /** The last frame that the store may have got. Of the call's thread alone. */
+    private long offered;
+
     PutHandler(
             ChunkStore store,
             ContextCheck check,
             Sessions sessions,
+            Alarms alarms,
             Slots streams,
             long unsyncedBound,
             PeerIdentity peer,
@@ -70,12 +83,13 @@ final class PutHandler implements StreamObserver<PutFrames> {
         this.store = store;
         this.check = check;
         this.sessions = sessions;
+        this.alarms = alarms;
         this.streams = streams;
         this.unsyncedBound = unsyncedBound;
         this.peer = peer;
         this.agent = peer.role().equals(PeerIdentity.AGENT);
         this.replies = replies;
-        replies.setOnCancelHandler(this::end);
+        replies.setOnCancelHandler(this::cancelled);
         replies.setOnReadyThreshold(UNREAD_BYTES);
         replies.setOnReadyHandler(this::tellIfRoom);
         replies.disableAutoRequest();
@@ -88,6 +102,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
         try {
             take(frames, now);
         } catch (IOException | RuntimeException e) {
+            syncRest(now);
             if (use != null) {
                 use.session().times.beforeRefusal(now);
             }
@@ -99,6 +114,9 @@ final class PutHandler implements StreamObserver<PutFrames> {
 
     private void take(PutFrames frames, long now) throws IOException {
         if (!frames.malformed.isEmpty()) {
+            if (use != null) {
+                bar(use.session(), "A request is malformed: " + frames.malformed);
+            }
             throw Errors.refused(
                     "PutRequest is malformed: " + frames.malformed, "Correct the sender");
         }
@@ -115,6 +133,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
                     "Frame has sequence number " + frames.sequence + ", expected " + (appended + 1),
                     "Number the frames of a stream 1, 2, 3, ...");
         }
+        requireFrames(session, frames);
         long frameBytes = 0;
         long bytes = 0;
         for (int i = 0; i < frames.count(); i++) {
@@ -124,9 +143,10 @@ final class PutHandler implements StreamObserver<PutFrames> {
         session.send(frames.count(), bytes, frameBytes);
         requireRoom(session, frames.count(), bytes);
         FrameSet taken = new FrameSet();
+        offered = appended + frames.count();
         session.times.append(() -> {
             for (int i = 0; i < frames.count(); i++) {
-                append(session, frames, i, taken);
+                session.store.append(frames.buffer, frames.offset(i), frames.length(i), taken);
             }
         });
         lock.lock();
@@ -191,15 +211,61 @@ final class PutHandler implements StreamObserver<PutFrames> {
         return Optional.empty();
     }
 
-    /** Whether it was new is nobody's to know. */
-    private void append(Sessions.Session session, PutFrames frames, int i, FrameSet taken)
-            throws IOException {
+    /** Before the first of them is appended. No honest agent fails here, so one that does loses its job. */
+    private void requireFrames(Sessions.Session session, PutFrames frames)
+            throws StoreException.Corrupt {
+        for (int i = 0; i < frames.count(); i++) {
+            FrameKind kind;
+            try {
+                kind = Frame.parse(frames.buffer, frames.offset(i), frames.length(i)).kind();
+            } catch (StoreException.Corrupt e) {
+                bar(session, String.valueOf(e.getMessage()));
+                throw e;
+            }
+            if (kind == FrameKind.PIECE) {
+                String what = "Frame " + (frames.sequence + i) + " is a PIECE";
+                bar(session, what);
+                throw Errors.refused(what, "Send a PIECE by CommitPiece");
+            }
+        }
+    }
+
+    private void bar(Sessions.Session session, String what) {
+        if (agent) {
+            alarms.raise(
+                    peer.uri(),
+                    Alarms.NO_FRAME,
+                    "Job %s of client %s is served no more by this storage. %s"
+                            .formatted(
+                                    sessions.bar(session),
+                                    session.ticket.getFields().getClientName(),
+                                    what));
+        }
+    }
+
+    /**
+     * For a stream that breaks off; in the call's thread, so nothing is appended meanwhile. Else a client could leave frames
+     * in the store's memory, stream after stream, that nobody syncs. It takes as long as an acknowledgement.
+     */
+    private void syncRest(long since) {
+        Sessions.Use current = use;
+        if (current == null || offered <= durable()) {
+            return;
+        }
+        offered = 0;
         try {
-            session.store.append(frames.buffer, frames.offset(i), frames.length(i), taken);
-        } catch (IllegalArgumentException e) {
-            throw Errors.refused(
-                    "Frame " + (frames.sequence + i) + " was refused: " + e.getMessage(),
-                    "Send a PIECE by CommitPiece");
+            current.session().times.sync(since, store::sync);
+        } catch (IOException | RuntimeException e) {
+            log.warn("Frames of a stream that broke off are not synced: {}", e.getMessage());
+        }
+    }
+
+    private long durable() {
+        lock.lock();
+        try {
+            return durable;
+        } finally {
+            lock.unlock();
         }
     }
 
@@ -233,7 +299,12 @@ final class PutHandler implements StreamObserver<PutFrames> {
     }
 
     @Override
-    public void onError(Throwable cancelled) {
+    public void onError(Throwable why) {
+        cancelled();
+    }
+
+    private void cancelled() {
+        syncRest(System.nanoTime());
         end();
     }
 

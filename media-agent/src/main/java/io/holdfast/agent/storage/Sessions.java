@@ -159,6 +159,10 @@ final class Sessions {
         final AtomicInteger commits = new AtomicInteger();
         volatile long lastUse;
         volatile boolean over;
+
+        /** Not the same as over: its agent can keep it open, so what it has used stays remembered. */
+        volatile boolean barred;
+
         volatile @Nullable String noRoom;
 
         /**
@@ -301,6 +305,11 @@ final class Sessions {
             throw Errors.refused(
                     "Job " + spent.job + " is over, and its ticket with it", "Order the job again");
         }
+        if (spent.barred) {
+            throw Errors.refused(
+                    "Job " + spent.job + " has sent what is no frame, and is served no more",
+                    "Check the client's machine, then order the job again");
+        }
         if (spent.opened >= MAX_OPENED) {
             throw Errors.refused(
                     "Job " + spent.job + " has opened " + MAX_OPENED + " sessions",
@@ -373,6 +382,17 @@ final class Sessions {
         }
         open.values().stream().filter(session -> session.spent.over).toList().forEach(this::end);
         return over.stream().map(job -> spent(job).frameBytes.get()).toList();
+    }
+
+    /**
+     * Ends all sessions of a job whose agent has sent what is no frame, and lets it open no more.
+     *
+     * @return the job
+     */
+    synchronized UUID bar(Session session) {
+        session.spent.barred = true;
+        open.values().stream().filter(other -> other.spent.barred).toList().forEach(this::end);
+        return session.spent.job;
     }
 
     /**

@@ -118,6 +118,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private final EpochNamespace namespace;
     private final ContextCheck check;
     private final Tickets tickets;
+    private final Alarms alarms;
     final Sessions sessions;
     private final Slots putStreams;
     private final Slots readStreams;
@@ -190,6 +191,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         this.store = store;
         this.deviceIps = deviceIps;
         this.limits = limits;
+        this.alarms = alarms;
 
         this.tls = tls;
         this.namespace = namespace;
@@ -292,6 +294,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                 store,
                 check,
                 sessions,
+                alarms,
                 putStreams,
                 limits.unsyncedBytes(),
                 PeerIdentity.current(),

@@ -850,7 +850,7 @@ abstract class StorageContract {
                 .isEqualTo(ErrorDetail.Code.REFUSED);
     }
 
-    private ErrorDetail.Code putting(PutRequest... requests) throws Exception {
+    ErrorDetail.Code putting(PutRequest... requests) throws Exception {
         CompletableFuture<ErrorDetail.Code> outcome = new CompletableFuture<>();
         StreamObserver<PutRequest> stream =
                 StorageGrpc.newStub(channel(PeerIdentity.AGENT, "c1")).put(observer(outcome));
@@ -907,23 +907,23 @@ abstract class StorageContract {
         assertThat(putting(good.toBuilder().setSequence(2).build()))
                 .isEqualTo(ErrorDetail.Code.REFUSED);
         assertThat(putting(good, good)).isEqualTo(ErrorDetail.Code.REFUSED);
-        assertThat(
-                        putting(
-                                good.toBuilder()
-                                        .setFrames(0, ByteString.copyFrom(new byte[200]))
-                                        .build()))
-                .isEqualTo(ErrorDetail.Code.CORRUPT);
-        assertThat(putting(good.toBuilder().setFrames(0, ByteString.EMPTY).build()))
-                .isEqualTo(ErrorDetail.Code.CORRUPT);
-        assertThat(
-                        putting(
-                                good.toBuilder()
-                                        .setFrames(
-                                                0,
-                                                ByteString.copyFrom(
-                                                        TestFrames.piece(1, 1, 1).header()))
-                                        .build()))
-                .isEqualTo(ErrorDetail.Code.REFUSED);
+        // Each of these ends its job.
+        List<ErrorDetail.Code> codes = new ArrayList<>();
+        for (byte[] wrong :
+                List.of(new byte[200], new byte[0], TestFrames.piece(1, 1, 1).header())) {
+            codes.add(
+                    putting(
+                            good.toBuilder()
+                                    .setSession(Wire.bytes(backup(agent(), 2 + codes.size()).id()))
+                                    .setFrames(0, ByteString.copyFrom(wrong))
+                                    .build()));
+        }
+        assertThat(codes)
+                .containsExactly(
+                        ErrorDetail.Code.CORRUPT,
+                        ErrorDetail.Code.CORRUPT,
+                        ErrorDetail.Code.REFUSED);
+        assertThat(service.openSessions()).isEqualTo(1);
 
         assertThat(reading(r -> r.setContext(context).setSession(session).setIds(frame)))
                 .isEqualTo(ErrorDetail.Code.REFUSED);
