@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A frame counts as sent from its {@linkplain #acknowledge acknowledgement} on, new or not: one that somebody had is
  * durable sooner. So all that a view knows is durable, and no question has to wait for the disk to take a frame.
  *
+ * <p>Nor does the time of a commit or a proof tell whether others have what it lacks: see {@link Looks}.
+ *
  * <p>The pieces are walked when the first question needs it: every NODE below them is read once. Memory is
  * a few {@link FrameSet}s of the frames that it knows. A reader need not wait for that: it may read a piece, and then what
  * it has read names.
@@ -162,6 +164,7 @@ public final class ClientView {
     private long generation;
     private final boolean pooled;
     private final InPool pool;
+    private final Pace pace;
     private @Nullable NamedElsewhere elsewhere;
 
     /**
@@ -181,6 +184,11 @@ public final class ClientView {
      *     is asked for: each backup would else keep here what this member has handed over
      */
     public ClientView(Frames frames, List<ChunkId> pieces, Optional<InPool> pool) {
+        this(frames, pieces, pool, Pace.HIDDEN);
+    }
+
+    ClientView(Frames frames, List<ChunkId> pieces, Optional<InPool> pool, Pace pace) {
+        this.pace = pace;
         this.pooled = pool.isPresent();
         this.pool = pool.orElse(new InPool(_ -> true, _ -> true, new ReentrantLock()));
         this.frames = frames;
@@ -259,9 +267,10 @@ public final class ClientView {
 
     /** Number of a frame that the view knows, pinned; -1 for any other, whether the store holds it or not. */
     private int known(ChunkId id) {
-        if (!knows(frames.find(id))) {
-            return -1;
-        }
+        return knows(frames.find(id)) ? pinned(id) : -1;
+    }
+
+    private int pinned(ChunkId id) {
         int number = frames.number(id);
         return knows(number) ? number : -1;
     }
@@ -310,14 +319,34 @@ public final class ClientView {
     public synchronized ShareProof.Answer prove(ChunkId root, ShareProof.Question question)
             throws IOException {
         walk();
-        return ShareProof.walk(root, frames, this::knows, question);
+        try (Looks looks = new Looks(frames, this::knows, pace)) {
+            return ShareProof.walk(root, frames, looks, question);
+        }
     }
 
     private List<ChunkId> lacking(ChunkId root) throws IOException {
         walk();
+        try (Looks looks = new Looks(frames, this::knows, pace)) {
+            return lacking(root, looks);
+        }
+    }
+
+    /** As {@link #known}, in a walk. */
+    private int needed(ChunkId id, Looks looks) {
+        if (looks.needed(id) < 0) {
+            return -1;
+        }
+        int number = pinned(id);
+        if (number < 0) {
+            looks.lost(id);
+        }
+        return number;
+    }
+
+    private List<ChunkId> lacking(ChunkId root, Looks looks) throws IOException {
         // What the pieces reach was seen to be there; if something is not any more, look again.
         boolean proven = !pooled && whole && generation == frames.generation();
-        int top = known(root);
+        int top = needed(root, looks);
         if (top < 0) {
             return List.of(root);
         }
@@ -325,32 +354,34 @@ public final class ClientView {
             throw new StoreException.Corrupt(
                     "Root " + root + " of a piece is a " + frames.kind(top) + ", not a NODE");
         }
-        Set<ChunkId> missing = new LinkedHashSet<>();
         FrameSet seen = new FrameSet();
         Waiting waiting = new Waiting();
         waiting.add(top);
         seen.add(top);
-        while (!waiting.isEmpty() && missing.size() < ClosureProof.MAX_MISSING) {
+        while (!waiting.isEmpty() && !looks.isFull()) {
             int node = waiting.next();
             if (proven && below.contains(node) || isComplete(node)) {
                 continue;
             }
             for (ChunkId child : frames.children(frames.id(node))) {
-                int number = known(child);
+                int number = needed(child, looks);
                 if (number < 0) {
-                    missing.add(child);
-                } else if (frames.kind(number) == FrameKind.PIECE) {
+                    continue;
+                }
+                FrameKind kind = frames.kind(number);
+                if (kind == FrameKind.PIECE) {
                     throw new StoreException.Corrupt("A manifest refers to PIECE " + child);
-                } else if (frames.kind(number) == FrameKind.NODE && seen.add(number)) {
+                }
+                if (kind == FrameKind.NODE && seen.add(number)) {
                     waiting.add(number);
                 }
             }
         }
+        List<ChunkId> missing = looks.missing();
         if (missing.isEmpty() && provenAt == frames.generation()) {
             complete.addAll(seen);
         }
-        return new ArrayList<>(missing)
-                .subList(0, Math.min(missing.size(), ClosureProof.MAX_MISSING));
+        return missing;
     }
 
     /** Whether an earlier commit of this session has proven all below a node, and nothing was lost since. */
@@ -507,18 +538,22 @@ public final class ClientView {
 
     /** Says what a restore will read next. Where the first of it is not here, all that is not is fetched at once. */
     public void ahead(List<ChunkId> ids) throws IOException {
-        if (ids.isEmpty() || frames.find(ids.getFirst()) >= 0) {
+        if (ids.isEmpty() || !isToFetch(ids.getFirst())) {
             return;
         }
         List<ChunkId> lacking = new ArrayList<>();
         for (ChunkId id : ids) {
-            if (frames.find(id) < 0
-                    && inTurn(
-                            () -> !pieces.contains(id) && isReached(id, frames.place(id), true))) {
+            if (isToFetch(id)) {
                 lacking.add(id);
             }
         }
         frames.ahead(lacking);
+    }
+
+    /** Asks first whether it is the client's: nothing may be done for a guess only because nobody has it. */
+    private boolean isToFetch(ChunkId id) throws IOException {
+        return inTurn(() -> !pieces.contains(id) && isReached(id, frames.place(id), true))
+                && frames.find(id) < 0;
     }
 
     private void mayRead(ChunkId child, boolean content) {

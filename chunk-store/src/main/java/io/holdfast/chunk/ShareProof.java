@@ -11,12 +11,9 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
-import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -58,15 +55,18 @@ public final class ShareProof {
             List<ChunkId> missing, List<Long> digests, long nodes, List<ChunkId> told) {}
 
     /**
-     * Walks below a root, and pins the nodes and the member's own chunks.
+     * Walks below a root, and pins the nodes and the member's own chunks. For who may know all that the store holds.
      *
-     * @param visible whether a frame of this number counts as held
      * @throws StoreException.Corrupt when the root is no NODE, or a PIECE is below it
      */
-    public static Answer walk(
-            ChunkId root, ClientView.Frames frames, IntPredicate visible, Question question)
+    public static Answer walk(ChunkId root, ClientView.Frames frames, Question question)
             throws IOException {
-        Walk walk = new Walk(frames, visible, question);
+        return walk(root, frames, new Looks(frames, _ -> true, Pace.AT_ONCE), question);
+    }
+
+    static Answer walk(ChunkId root, ClientView.Frames frames, Looks looks, Question question)
+            throws IOException {
+        Walk walk = new Walk(frames, looks, question);
         int top = walk.meet(root);
         if (top >= 0 && frames.kind(top) != FrameKind.NODE) {
             throw new StoreException.Corrupt(
@@ -77,20 +77,19 @@ public final class ShareProof {
 
     private static final class Walk {
         private final ClientView.Frames frames;
-        private final IntPredicate visible;
+        private final Looks looks;
         private final Question question;
         private final MessageDigest sha256 = Frame.sha256();
         private final byte[] salt;
-        private final Set<ChunkId> missing = new LinkedHashSet<>();
         private final List<ChunkId> told = new ArrayList<>();
         private final long[] digests = new long[BUCKETS];
         private final FrameSet seen = new FrameSet();
         private final Waiting waiting = new Waiting();
         private long nodes;
 
-        Walk(ClientView.Frames frames, IntPredicate visible, Question question) {
+        Walk(ClientView.Frames frames, Looks looks, Question question) {
             this.frames = frames;
-            this.visible = visible;
+            this.looks = looks;
             this.question = question;
             this.salt = question.salt().toString().getBytes(StandardCharsets.US_ASCII);
         }
@@ -98,11 +97,8 @@ public final class ShareProof {
         /** @return the frame's number, or -1 */
         int meet(ChunkId id) throws StoreException.Corrupt {
             boolean own = question.owns().test(id);
-            int number = frames.find(id);
-            if (number < 0 || !visible.test(number)) {
-                if (own) {
-                    missing.add(id);
-                }
+            int number = own ? looks.needed(id) : looks.ifHere(id);
+            if (number < 0) {
                 return -1;
             }
             FrameKind kind = frames.kind(number);
@@ -110,7 +106,7 @@ public final class ShareProof {
                 throw new StoreException.Corrupt("A manifest refers to PIECE " + id);
             }
             if ((own || kind == FrameKind.NODE) && frames.number(id) < 0) {
-                missing.add(id);
+                looks.lost(id);
             } else if (kind == FrameKind.NODE && seen.add(number)) {
                 waiting.add(number);
             }
@@ -118,13 +114,13 @@ public final class ShareProof {
         }
 
         Answer all() throws IOException {
-            while (!waiting.isEmpty() && missing.size() < ClosureProof.MAX_MISSING) {
+            while (!waiting.isEmpty() && !looks.isFull()) {
                 ChunkId node = frames.id(waiting.next());
                 List<ChunkId> children;
                 try {
                     children = frames.children(node);
                 } catch (StoreException.Corrupt | StoreException.Missing e) {
-                    missing.add(node);
+                    looks.lost(node);
                     continue;
                 }
                 count(node);
@@ -133,10 +129,7 @@ public final class ShareProof {
                 }
             }
             return new Answer(
-                    missing.stream().limit(ClosureProof.MAX_MISSING).toList(),
-                    Arrays.stream(digests).boxed().toList(),
-                    nodes,
-                    told);
+                    looks.missing(), Arrays.stream(digests).boxed().toList(), nodes, told);
         }
 
         private void count(ChunkId node) {

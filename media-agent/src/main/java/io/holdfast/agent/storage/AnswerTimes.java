@@ -1,10 +1,10 @@
 package io.holdfast.agent.storage;
 
+import io.holdfast.chunk.Pace;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
@@ -21,9 +21,6 @@ import java.util.function.LongSupplier;
 final class AnswerTimes {
     static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** Longer than a look into an index that is in memory. */
-    static final long ID_NANOS = TimeUnit.MICROSECONDS.toNanos(4);
-
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private final LongSupplier clock;
@@ -39,18 +36,12 @@ final class AnswerTimes {
 
     /** For an agent, by {@link System#nanoTime}. */
     static AnswerTimes hidden() {
-        return new AnswerTimes(System::nanoTime, AnswerTimes::parkUntil);
+        return new AnswerTimes(System::nanoTime, Pace.HIDDEN.waitUntil());
     }
 
     /** For a node or a storage, which may know what the store holds. */
     static AnswerTimes atOnce() {
         return new AnswerTimes(System::nanoTime, _ -> {});
-    }
-
-    private static void parkUntil(long due) {
-        while (due - System.nanoTime() > 0 && !Thread.currentThread().isInterrupted()) {
-            LockSupport.parkNanos(due - System.nanoTime());
-        }
     }
 
     /** Work on the store. */
@@ -104,7 +95,7 @@ final class AnswerTimes {
     <B> B lookUp(int ids, StorageService.Call<B> call) throws IOException {
         long since = clock.getAsLong();
         B answer = call.answer();
-        long step = Math.max(1, ids) * ID_NANOS;
+        long step = Math.max(1, ids) * Pace.ID_NANOS;
         waitUntil.accept(since + ((clock.getAsLong() - since) / step + 1) * step);
         return answer;
     }

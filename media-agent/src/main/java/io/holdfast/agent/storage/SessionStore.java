@@ -97,7 +97,7 @@ interface SessionStore {
             public ShareProof.Answer prove(ChunkId root, ShareProof.Question question)
                     throws IOException {
                 store.sync();
-                return ShareProof.walk(root, store.frames(session), _ -> true, question);
+                return ShareProof.walk(root, store.frames(session), question);
             }
 
             @Override

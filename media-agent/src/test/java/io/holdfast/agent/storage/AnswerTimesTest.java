@@ -1,7 +1,7 @@
 package io.holdfast.agent.storage;
 
-import static io.holdfast.agent.storage.AnswerTimes.ID_NANOS;
 import static io.holdfast.agent.storage.AnswerTimes.PAUSE_NANOS;
+import static io.holdfast.chunk.Pace.ID_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;

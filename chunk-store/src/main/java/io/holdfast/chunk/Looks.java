@@ -1,0 +1,98 @@
+package io.holdfast.chunk;
+
+import java.security.SecureRandom;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How one walk of a manifest looks for its frames, and what it lacks. A client can name a guess at another one's file,
+ * as often as it likes, and a look that finds something is a little longer than one that does not. So what is lacking is
+ * looked for once, and {@link #close} waits until each such look has taken {@link Pace#ID_NANOS}, or a multiple.
+ *
+ * <p>Each look is rounded up by itself: a client could stretch the whole walk to the brink of any step. A walk that lacks
+ * nothing does not wait. Not thread-safe.
+ */
+final class Looks implements AutoCloseable {
+    private static final int PASSED_BITS = 14;
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private final ClientView.Frames frames;
+    private final IntPredicate visible;
+    private final Pace pace;
+    private final Set<ChunkId> missing = new LinkedHashSet<>();
+    private final long salt = RANDOM.nextLong() | 1;
+    private @Nullable ChunkId[] passed = {};
+    private long owed;
+
+    /** @param visible whether a frame of this number counts as held */
+    Looks(ClientView.Frames frames, IntPredicate visible, Pace pace) {
+        this.frames = frames;
+        this.visible = visible;
+        this.pace = pace;
+    }
+
+    /** The number of a frame that must be here, not pinned; else -1, and it is missing. */
+    int needed(ChunkId id) {
+        if (!missing.isEmpty() && missing.contains(id)) {
+            return -1;
+        }
+        long since = pace.clock().getAsLong();
+        int number = find(id);
+        if (number < 0) {
+            owed += Pace.ID_NANOS - (pace.clock().getAsLong() - since) % Pace.ID_NANOS;
+            missing.add(id);
+        }
+        return number;
+    }
+
+    /**
+     * The number of a frame that is another member's to have; -1 when it is not here. So are most of an honest manifest's,
+     * and there is no time to wait for each. But it is not looked for again before thousands of others were.
+     */
+    int ifHere(ChunkId id) {
+        if (passed.length == 0) {
+            passed = new ChunkId[1 << PASSED_BITS];
+        }
+        int slot = (int) (id.prefix() * salt >>> Long.SIZE - PASSED_BITS);
+        if (Objects.equals(id, passed[slot])) {
+            return -1;
+        }
+        int number = find(id);
+        if (number < 0) {
+            passed[slot] = id;
+        }
+        return number;
+    }
+
+    private int find(ChunkId id) {
+        int number = frames.find(id);
+        return number >= 0 && visible.test(number) ? number : -1;
+    }
+
+    /** Notes a frame that was found, and is of no use after all. */
+    void lost(ChunkId id) {
+        missing.add(id);
+    }
+
+    /** Whether an answer has no room for more that is missing. */
+    boolean isFull() {
+        return missing.size() >= ClosureProof.MAX_MISSING;
+    }
+
+    /** What is missing, as much as an answer has room for. */
+    List<ChunkId> missing() {
+        return missing.stream().limit(ClosureProof.MAX_MISSING).toList();
+    }
+
+    /** Waits; also after a walk that has failed, which a client can bring about. */
+    @Override
+    public void close() {
+        if (owed > 0) {
+            pace.waitUntil().accept(pace.clock().getAsLong() + owed);
+        }
+    }
+}

@@ -1,0 +1,161 @@
+package io.holdfast.chunk;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.holdfast.chunk.gc.FrameSet;
+import io.holdfast.chunk.memory.MemoryChunkStore;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A client names a guess in its manifest, and never sends it. By a clock on which a look that finds something takes longer. */
+class WalkClockTest {
+    private static final int NODES = 20;
+
+    private final MemoryChunkStore store = new MemoryChunkStore(UUID.randomUUID());
+    private final Sealer sealer = Samples.sealer();
+    private final List<ChunkId> looked = new ArrayList<>();
+    private final List<List<ChunkId>> fetched = new ArrayList<>();
+    private long now;
+    private long waited;
+    private final ClientView.Frames frames =
+            new ClientView.LentOn(store.frames(Samples.SESSION)) {
+                @Override
+                public int find(ChunkId id) {
+                    int number = super.find(id);
+                    looked.add(id);
+                    now += number < 0 ? 200 : 230;
+                    return number;
+                }
+
+                @Override
+                public void ahead(List<ChunkId> ids) {
+                    fetched.add(ids);
+                }
+            };
+    private final ClientView view =
+            new ClientView(
+                    frames, List.of(), Optional.empty(), new Pace(() -> now, this::waitUntil));
+
+    private void waitUntil(long due) {
+        waited += due - now;
+        now = due;
+    }
+
+    @AfterEach
+    void close() {
+        sealer.close();
+    }
+
+    /** A file of eight chunks, which somebody else has backed up or not. */
+    private List<ChunkId> guess(boolean held) throws IOException {
+        List<byte[]> file =
+                IntStream.range(0, 8)
+                        .mapToObj(i -> Samples.dataFrame(sealer, held ? i : 8 + i, 9))
+                        .toList();
+        for (byte[] frame : held ? file : List.<byte[]>of()) {
+            store.append(Samples.SESSION, frame, 0, frame.length);
+        }
+        store.sync();
+        return file.stream().map(Samples::id).toList();
+    }
+
+    private Reference send(Sealer.Sealed sealed) throws IOException {
+        FrameSet numbers = new FrameSet();
+        numbers.add(view.append(sealed.frame(), 0, sealed.frame().length));
+        store.sync();
+        view.acknowledge(numbers);
+        return sealed.reference();
+    }
+
+    /** Sends a manifest in which many nodes name the same. */
+    private Reference naming(List<ChunkId> ids) throws IOException {
+        List<ChunkId> nodes = new ArrayList<>();
+        for (int i = 0; i < NODES; i++) {
+            nodes.add(send(sealer.node(new byte[] {(byte) i}, ids)).id());
+        }
+        return send(sealer.node(new byte[1], nodes));
+    }
+
+    private List<ChunkId> prove(Reference root, boolean owns) throws IOException {
+        var question = new ShareProof.Question(_ -> owns, Samples.SESSION, new BitSet());
+        return view.prove(root.id(), question).missing();
+    }
+
+    @Test
+    void aCommitAndAProofTakeAsLongWhoeverHasWhatTheyLack() throws Exception {
+        List<Long> commits = new ArrayList<>();
+        List<Long> proofs = new ArrayList<>();
+        for (boolean held : List.of(true, false)) {
+            List<ChunkId> guess = guess(held);
+            Reference root = naming(guess);
+            now = 0;
+            assertThat(view.commit(Samples.piece(root).frame())).isEqualTo(guess);
+            commits.add(now);
+            now = 0;
+            assertThat(prove(root, true)).isEqualTo(guess);
+            proofs.add(now);
+            assertThat(Collections.frequency(looked, guess.getFirst())).isEqualTo(2);
+        }
+        assertThat(commits.getFirst()).isEqualTo(commits.getLast());
+        assertThat(proofs.getFirst()).isEqualTo(proofs.getLast());
+    }
+
+    @Test
+    void soDoesAWalkThatItEndsByAnError() throws Exception {
+        List<Long> proofs = new ArrayList<>();
+        for (boolean held : List.of(true, false)) {
+            List<ChunkId> guess = guess(held);
+            Reference root = naming(guess);
+            var question =
+                    new ShareProof.Question(
+                            id -> {
+                                if (id.equals(guess.getLast())) {
+                                    throw new IllegalStateException("cancelled");
+                                }
+                                return true;
+                            },
+                            Samples.SESSION,
+                            new BitSet());
+            now = 0;
+            assertThatThrownBy(() -> view.prove(root.id(), question)).hasMessage("cancelled");
+            proofs.add(now);
+        }
+        assertThat(proofs.getFirst()).isEqualTo(proofs.getLast());
+    }
+
+    @Test
+    void aMemberLooksOnceForAnothersChunkAndDoesNotWait() throws Exception {
+        ChunkId guess = guess(true).getFirst();
+        assertThat(prove(naming(List.of(guess)), false)).isEmpty();
+        assertThat(looked).containsOnlyOnce(guess);
+        assertThat(waited).isZero();
+    }
+
+    @Test
+    void aWholePieceDoesNotWait() throws Exception {
+        Reference root = naming(List.of(send(sealer.data(new byte[9], 0, 9)).id()));
+        assertThat(prove(root, true)).isEmpty();
+        assertThat(view.commit(Samples.piece(root).frame())).isEmpty();
+        assertThat(waited).isZero();
+    }
+
+    /** Else a restore puts a guess before its own chunks, and sees by the clock whether they are fetched. */
+    @Test
+    void nothingIsFetchedAheadForAGuessWhoeverHasIt() throws Exception {
+        var pool = new ClientView.InPool(_ -> true, _ -> true, new ReentrantLock());
+        ClientView restore = new ClientView(frames, List.of(), Optional.of(pool));
+        restore.ahead(guess(true));
+        restore.ahead(guess(false));
+        assertThat(fetched).isEmpty();
+    }
+}
