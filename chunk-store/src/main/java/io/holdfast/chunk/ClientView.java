@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A frame counts as sent from its {@linkplain #acknowledge acknowledgement} on, new or not: one that somebody had is
  * durable sooner. So all that a view knows is durable, and no question has to wait for the disk to take a frame.
  *
- * <p>Nor does the time of a commit or a proof tell whether others have what it lacks: see {@link Looks}.
+ * <p>Nor does the time of a question, a commit or a proof tell whether others have what it lacks: see {@link Looks}.
+ * They wait within the monitor, as a read that waits for that would time them.
  *
  * <p>The pieces are walked when the first question needs it: every NODE below them is read once. Memory is
  * a few {@link FrameSet}s of the frames that it knows. A reader need not wait for that: it may read a piece, and then what
@@ -222,20 +223,18 @@ public final class ClientView {
      */
     public synchronized BitSet add(UUID client, List<ChunkId> named) throws IOException {
         BitSet added = new BitSet(named.size());
-        for (int i = 0; i < named.size(); i++) {
-            if (isOf(client, named.get(i))) {
-                add(named.get(i));
-                added.set(i);
+        try (Looks looks = new Looks(frames, n -> frames.kind(n) == FrameKind.PIECE, pace)) {
+            for (int i = 0; i < named.size(); i++) {
+                if (looks.needed(named.get(i)) >= 0 && isOf(client, named.get(i))) {
+                    add(named.get(i));
+                    added.set(i);
+                }
             }
         }
         return added;
     }
 
     private boolean isOf(UUID client, ChunkId piece) throws IOException {
-        int number = frames.find(piece);
-        if (number < 0 || frames.kind(number) != FrameKind.PIECE) {
-            return false;
-        }
         try {
             PieceHeader header = PieceHeader.parse(frames.read(piece));
             return header.record().client().equals(client)
@@ -259,20 +258,25 @@ public final class ClientView {
     public synchronized BitSet missing(List<ChunkId> ids) throws IOException {
         walk();
         BitSet missing = new BitSet(ids.size());
-        for (int i = 0; i < ids.size(); i++) {
-            missing.set(i, known(ids.get(i)) < 0);
+        try (Looks looks = new Looks(frames, this::knows, pace)) {
+            for (int i = 0; i < ids.size(); i++) {
+                missing.set(i, known(ids.get(i), looks) < 0);
+            }
         }
         return missing;
     }
 
     /** Number of a frame that the view knows, pinned; -1 for any other, whether the store holds it or not. */
-    private int known(ChunkId id) {
-        return knows(frames.find(id)) ? pinned(id) : -1;
-    }
-
-    private int pinned(ChunkId id) {
+    private int known(ChunkId id, Looks looks) {
+        if (looks.needed(id) < 0) {
+            return -1;
+        }
         int number = frames.number(id);
-        return knows(number) ? number : -1;
+        if (!knows(number)) {
+            looks.lost(id);
+            return -1;
+        }
+        return number;
     }
 
     private boolean knows(int number) {
@@ -331,22 +335,10 @@ public final class ClientView {
         }
     }
 
-    /** As {@link #known}, in a walk. */
-    private int needed(ChunkId id, Looks looks) {
-        if (looks.needed(id) < 0) {
-            return -1;
-        }
-        int number = pinned(id);
-        if (number < 0) {
-            looks.lost(id);
-        }
-        return number;
-    }
-
     private List<ChunkId> lacking(ChunkId root, Looks looks) throws IOException {
         // What the pieces reach was seen to be there; if something is not any more, look again.
         boolean proven = !pooled && whole && generation == frames.generation();
-        int top = needed(root, looks);
+        int top = known(root, looks);
         if (top < 0) {
             return List.of(root);
         }
@@ -364,7 +356,7 @@ public final class ClientView {
                 continue;
             }
             for (ChunkId child : frames.children(frames.id(node))) {
-                int number = needed(child, looks);
+                int number = known(child, looks);
                 if (number < 0) {
                     continue;
                 }

@@ -9,7 +9,7 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How one walk of a manifest looks for its frames, and what it lacks. A client can name a guess at another one's file,
+ * How one question, or one walk of a manifest, looks for its frames, and what it lacks. A client can name a guess at another one's file,
  * as often as it likes, and a look that finds something is a little longer than one that does not. So what is lacking is
  * looked for once, and {@link #close} waits until each such look has taken {@link Pace#ID_NANOS}, or a multiple.
  *
@@ -43,8 +43,8 @@ final class Looks implements AutoCloseable {
         long since = pace.clock().getAsLong();
         int number = find(id);
         if (number < 0) {
-            owed += Pace.ID_NANOS - (pace.clock().getAsLong() - since) % Pace.ID_NANOS;
             missing.add(id);
+            owed += Pace.ID_NANOS - (pace.clock().getAsLong() - since) % Pace.ID_NANOS;
         }
         return number;
     }

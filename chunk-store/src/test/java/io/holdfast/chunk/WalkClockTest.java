@@ -47,6 +47,7 @@ class WalkClockTest {
                     frames, List.of(), Optional.empty(), new Pace(() -> now, this::waitUntil));
 
     private void waitUntil(long due) {
+        assertThat(Thread.holdsLock(view)).isTrue();
         waited += due - now;
         now = due;
     }
@@ -108,6 +109,20 @@ class WalkClockTest {
         }
         assertThat(commits.getFirst()).isEqualTo(commits.getLast());
         assertThat(proofs.getFirst()).isEqualTo(proofs.getLast());
+    }
+
+    /** Within the view's monitor: a read that waits for it would else time the looks. */
+    @Test
+    void soDoQuestionsAboutChunksAndPieces() throws Exception {
+        List<Long> took = new ArrayList<>();
+        for (boolean held : List.of(true, false)) {
+            List<ChunkId> guess = guess(held);
+            now = 0;
+            assertThat(view.missing(guess).cardinality()).isEqualTo(guess.size());
+            assertThat(view.add(Samples.SESSION, guess).isEmpty()).isTrue();
+            took.add(now);
+        }
+        assertThat(took).containsOnly(2 * 8 * Pace.ID_NANOS);
     }
 
     @Test

@@ -378,10 +378,8 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                                 sessions.use(
                                         request.getSession(), PeerIdentity.current(), WRITING)) {
                             List<ChunkId> ids = Wire.chunkIds(request.getIds(), MAX_HAVE_IDS);
-                            return commits.lookUp(
-                                    use.session(),
-                                    ids.size(),
-                                    () -> StorageService.have(use.session(), ids));
+                            return commits.inTurn(
+                                    use.session(), _ -> StorageService.have(use.session(), ids));
                         }
                     });
         }
