@@ -109,17 +109,24 @@ public final class Certificates implements AutoCloseable {
     /**
      * An agent as it was seen last.
      *
-     * @param chain empty while it has not answered
+     * @param life of its certificate; absent while it has shown no good one
      * @param digest of the revocations that it knows
      * @param busy whether it is being asked now
      * @param nextNanos when it is asked again, unless there is news
      */
     private record Seen(
-            List<X509Certificate> chain,
+            @Nullable Life life,
             String digest,
             boolean busy,
             long nextNanos,
             @Nullable String problem) {}
+
+    /** All that is kept of an agent's certificate: parsed, those of 10,000 clients take 50 MB. */
+    private record Life(Instant begins, Instant until) {
+        static Life of(X509Certificate agent) {
+            return new Life(agent.getNotBefore().toInstant(), agent.getNotAfter().toInstant());
+        }
+    }
 
     /**
      * With what this node has.
@@ -240,8 +247,8 @@ public final class Certificates implements AutoCloseable {
                 client.id(),
                 (_, last) ->
                         last == null
-                                ? new Seen(List.of(), "", true, 0, null)
-                                : new Seen(last.chain(), last.digest(), true, 0, last.problem()));
+                                ? new Seen(null, "", true, 0, null)
+                                : new Seen(last.life(), last.digest(), true, 0, last.problem()));
         threads.execute(visit);
     }
 
@@ -259,7 +266,7 @@ public final class Certificates implements AutoCloseable {
     }
 
     private void visit(Resource client) {
-        Seen last = seen.getOrDefault(client.id(), new Seen(List.of(), "", true, 0, null));
+        Seen last = seen.getOrDefault(client.id(), new Seen(null, "", true, 0, null));
         Seen next;
         try {
             next = ask(client);
@@ -279,7 +286,7 @@ public final class Certificates implements AutoCloseable {
 
     private static Seen silent(Seen last, String why) {
         return new Seen(
-                last.chain(), last.digest(), false, System.nanoTime() + SILENT.toNanos(), why);
+                last.life(), last.digest(), false, System.nanoTime() + SILENT.toNanos(), why);
     }
 
     /** Whose agent this node looks after: that of its site. While DR is active, also the one agent of a device. */
@@ -321,9 +328,10 @@ public final class Certificates implements AutoCloseable {
             if (!more.build().equals(TellRequest.getDefaultInstance())) {
                 reply = agent.tell(more.build());
             }
-            boolean good = isOf(client, CertificateService.read(reply.getChainList()));
+            List<X509Certificate> shown = CertificateService.read(reply.getChainList());
+            boolean good = isOf(client, shown);
             return new Seen(
-                    good ? CertificateService.read(reply.getChainList()) : List.of(),
+                    good ? Life.of(shown.getFirst()) : null,
                     told,
                     false,
                     System.nanoTime() + config.certificates().every().toNanos(),
@@ -352,13 +360,13 @@ public final class Certificates implements AutoCloseable {
         } catch (CertificateException e) {
             return true;
         }
-        return endsWithin(3, chain.get(0));
+        return endsWithin(3, Life.of(chain.getFirst()));
     }
 
     /** Whether so small a part of an agent's life is left. It begins with its key, and tells nothing of that. */
-    private boolean endsWithin(int part, X509Certificate agent) {
+    private boolean endsWithin(int part, Life agent) {
         Duration left = config.certificates().life().dividedBy(part);
-        return clock.instant().plus(left).isAfter(agent.getNotAfter().toInstant());
+        return clock.instant().plus(left).isAfter(agent.until());
     }
 
     // ---------------------------------------------------------------- asked from outside
@@ -531,7 +539,8 @@ public final class Certificates implements AutoCloseable {
     private CertificateView agent(Resource client, Seen last) {
         String name = client.name() + " (" + config.site().word() + ")";
         String subject = "agent/" + client.id();
-        if (last.chain().isEmpty()) {
+        Life life = last.life();
+        if (life == null) {
             return new CertificateView(
                     subject,
                     name,
@@ -541,20 +550,18 @@ public final class Certificates implements AutoCloseable {
                     last.problem() == null ? "not asked yet" : last.problem(),
                     null);
         }
-        X509Certificate leaf = last.chain().get(0);
         try {
-            tls.revocations().check(leaf);
+            tls.revocations().check(subject, life.begins());
         } catch (CertificateException e) {
             return new CertificateView(subject, name, config.node(), null, false, "revoked", null);
         }
-        Instant until = leaf.getNotAfter().toInstant();
         return new CertificateView(
                 subject,
                 name,
                 config.node(),
-                moment(until),
+                moment(life.until()),
                 // Renewed when a third is left: something stands in the way.
-                endsWithin(4, leaf),
+                endsWithin(4, life),
                 last.problem(),
                 null);
     }
