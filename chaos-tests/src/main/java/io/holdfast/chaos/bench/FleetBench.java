@@ -233,10 +233,10 @@ public final class FleetBench implements Callable<Integer> {
                 new Row(
                         "a node's memory, at its peak",
                         Math.max(peak, peakMegabytes(d1)),
-                        1024,
+                        1280,
                         "MB",
                         "",
-                        List.of("resident, with a heap of at most 512 MB")));
+                        List.of("resident, with a heap of 512 MB, for a machine of 2 GB")));
         rows.add(
                 new Row(
                         "the leader's Raft folder",
