@@ -94,8 +94,8 @@ final class RecordCommands {
             if (group == null) {
                 continue;
             }
-            if (kind == Kind.CLIENT
-                    && group.getSubcommands().get("add") instanceof CommandLine add) {
+            CommandLine add = group.getSubcommands().get("add");
+            if (kind == Kind.CLIENT && add != null) {
                 ClientCommand.Add.addFields(add.getCommandSpec());
             }
             if (group.getCommandSpec().usageMessage().description().length == 0) {
