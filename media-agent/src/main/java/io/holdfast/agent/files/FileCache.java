@@ -6,9 +6,7 @@ import io.holdfast.chunk.ManifestEntry.Hole;
 import io.holdfast.chunk.Reference;
 import io.holdfast.standard.Chunking;
 import java.io.BufferedOutputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -72,6 +70,10 @@ public final class FileCache implements Closeable {
     private static final int MAX_BLOCK_BYTES = 64 << 20;
     private static final int FINGERPRINT_BYTES = 16;
     private static final int CHUNK_BYTES = ChunkId.BYTES + Reference.KEY_BYTES + FINGERPRINT_BYTES;
+
+    /** Of a file without its name, holes and chunks. */
+    private static final int FILE_BYTES = 58;
+
     private static final int END_BYTES = ChunkId.BYTES + 16;
 
     /** So much is read without asking first whether the file is long enough. */
@@ -335,8 +337,11 @@ public final class FileCache implements Closeable {
             }
             List<KnownChunk> content = new ArrayList<>(chunks);
             for (int k = 0; k < chunks; k++) {
-                ChunkId id = ChunkId.of(bytes(payload, ChunkId.BYTES));
-                Reference reference = Reference.of(id, bytes(payload, Reference.KEY_BYTES));
+                int at = payload.position();
+                ChunkId id = ChunkId.of(bytes, at, ChunkId.BYTES);
+                Reference reference =
+                        Reference.of(id, bytes, at + ChunkId.BYTES, Reference.KEY_BYTES);
+                payload.position(at + ChunkId.BYTES + Reference.KEY_BYTES);
                 content.add(
                         new KnownChunk(
                                 reference, ByteBuffer.wrap(bytes(payload, FINGERPRINT_BYTES))));
@@ -462,42 +467,22 @@ public final class FileCache implements Closeable {
         }
 
         private void block(byte[] folder, List<Known> files) throws IOException {
-            ByteArrayOutputStream bytes = new ByteArrayOutputStream(64 + 128 * files.size());
-            DataOutputStream data = new DataOutputStream(bytes);
-            data.writeInt(folder.length);
-            data.write(folder);
-            data.writeInt(files.size());
+            long length = 8L + folder.length;
             for (Known known : files) {
-                data.writeShort(known.name().length);
-                data.write(known.name());
-                data.writeLong(known.size());
-                data.writeLong(known.mtimeNanos());
-                data.writeLong(known.ctimeNanos());
-                data.writeLong(known.inode());
-                data.writeLong(known.device());
-                data.writeInt(known.bare() ? known.flags() | BARE : known.flags() & ~BARE);
-                data.writeChar(known.place().offset());
-                data.writeChar(known.place().total());
-                data.writeInt(known.holes().size());
-                for (Hole hole : known.holes()) {
-                    data.writeLong(hole.offset());
-                    data.writeLong(hole.length());
-                }
-                data.writeInt(known.content().size());
-                for (KnownChunk chunk : known.content()) {
-                    data.write(chunk.reference().id().bytes());
-                    data.write(chunk.reference().key());
-                    data.write(chunk.fingerprint().array());
-                }
+                length += FILE_BYTES + known.name().length + 16L * known.holes().size();
+                length += (long) CHUNK_BYTES * known.content().size();
             }
-            byte[] payload = bytes.toByteArray();
-            if (payload.length > MAX_BLOCK_BYTES) {
+            if (length > MAX_BLOCK_BYTES) {
                 if (files.size() > 1) {
                     block(folder, files.subList(0, files.size() / 2));
                     block(folder, files.subList(files.size() / 2, files.size()));
                 }
                 return; // a single file of two million chunks: read it again next time
             }
+            ByteBuffer data = ByteBuffer.allocate((int) length);
+            data.putInt(folder.length).put(folder).putInt(files.size());
+            files.forEach(known -> put(known, data));
+            byte[] payload = data.array();
             synchronized (this) {
                 if (count == hashes.length) {
                     hashes = Arrays.copyOf(hashes, count * 2);
@@ -507,6 +492,23 @@ public final class FileCache implements Closeable {
                 offsets[count++] = position;
                 write(ByteBuffer.allocate(8).putInt(payload.length).putInt(crc(payload)).array());
                 write(payload);
+            }
+        }
+
+        private static void put(Known known, ByteBuffer data) {
+            data.putShort((short) known.name().length).put(known.name());
+            data.putLong(known.size()).putLong(known.mtimeNanos()).putLong(known.ctimeNanos());
+            data.putLong(known.inode()).putLong(known.device());
+            data.putInt(known.bare() ? known.flags() | BARE : known.flags() & ~BARE);
+            data.putChar((char) known.place().offset()).putChar((char) known.place().total());
+            data.putInt(known.holes().size());
+            for (Hole hole : known.holes()) {
+                data.putLong(hole.offset()).putLong(hole.length());
+            }
+            data.putInt(known.content().size());
+            for (KnownChunk chunk : known.content()) {
+                data.put(chunk.reference().id().bytes()).put(chunk.reference().key());
+                data.put(chunk.fingerprint().array());
             }
         }
 

@@ -4,7 +4,6 @@ import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
-import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
 import io.holdfast.chunk.Timestamp;
 import java.io.IOException;
@@ -15,6 +14,7 @@ import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -323,12 +323,14 @@ final class Posix {
                 return names;
             }
             // struct dirent64: u64 inode, i64 offset, u16 length, u8 type, name, zero
-            for (long at = 0; at < size; at += entries.get(JAVA_SHORT, at + 16) & 0xffff) {
-                long end = at + 19;
-                while (entries.get(JAVA_BYTE, end) != 0) {
+            ByteBuffer read = memory.copyOf(entries, (int) size);
+            byte[] bytes = read.array();
+            for (int at = 0; at < size; at += read.getChar(at + 16)) {
+                int end = at + 19;
+                while (bytes[end] != 0) {
                     end++;
                 }
-                byte[] name = entries.asSlice(at + 19, end - at - 19).toArray(JAVA_BYTE);
+                byte[] name = Arrays.copyOfRange(bytes, at + 19, end);
                 room -= Slices.NAME_BYTES + name.length;
                 if (room < 0) {
                     throw new Failure("take the names of all files in memory in", path, ENOMEM);
@@ -371,19 +373,20 @@ final class Posix {
                                         flags,
                                         STATX_BASIC_STATS,
                                         found));
+        ByteBuffer statx = memory.copyOf(found, STATX_BYTES);
         return new FileScanner.Stat(
-                found.get(JAVA_SHORT, 28) & 0xffff,
-                found.get(JAVA_INT, 20),
-                found.get(JAVA_INT, 24),
-                found.get(JAVA_LONG, 40),
-                new Timestamp(found.get(JAVA_LONG, 112), found.get(JAVA_INT, 120)),
-                new Timestamp(found.get(JAVA_LONG, 96), found.get(JAVA_INT, 104)),
-                found.get(JAVA_LONG, 32),
-                device(found.get(JAVA_INT, 136), found.get(JAVA_INT, 140)),
-                device(found.get(JAVA_INT, 128), found.get(JAVA_INT, 132)),
-                found.get(JAVA_INT, 16),
-                found.get(JAVA_LONG, 48),
-                (found.get(JAVA_LONG, 8) & STATX_ATTR_MOUNT_ROOT) != 0);
+                statx.getChar(28),
+                statx.getInt(20),
+                statx.getInt(24),
+                statx.getLong(40),
+                new Timestamp(statx.getLong(112), statx.getInt(120)),
+                new Timestamp(statx.getLong(96), statx.getInt(104)),
+                statx.getLong(32),
+                device(statx.getInt(136), statx.getInt(140)),
+                device(statx.getInt(128), statx.getInt(132)),
+                statx.getInt(16),
+                statx.getLong(48),
+                (statx.getLong(8) & STATX_ATTR_MOUNT_ROOT) != 0);
     }
 
     /** A device number as {@code mknod} takes it. */
@@ -767,8 +770,8 @@ final class Posix {
 
     private static MemorySegment text(Scratch arena, byte[] bytes) {
         MemorySegment segment = arena.allocate(bytes.length + 1L);
-        MemorySegment.copy(bytes, 0, segment, JAVA_BYTE, 0, bytes.length);
-        segment.set(JAVA_BYTE, bytes.length, (byte) 0);
+        byte[] ended = Arrays.copyOf(bytes, bytes.length + 1);
+        MemorySegment.copy(ended, 0, segment, JAVA_BYTE, 0, ended.length);
         return segment;
     }
 

@@ -3,6 +3,9 @@ package io.holdfast.agent.files;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SegmentAllocator;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +23,7 @@ final class Scratch implements SegmentAllocator {
     private final MemorySegment memory = Arena.ofAuto().allocate(BYTES, 16);
     private final MemorySegment state = Arena.ofAuto().allocate(Posix.STATE);
     private @Nullable MemorySegment content;
+    private ByteBuffer copy = ByteBuffer.allocate(0);
     private long used;
 
     private Scratch() {}
@@ -42,6 +46,18 @@ final class Scratch implements SegmentAllocator {
             content = Arena.ofAuto().allocate(CONTENT_BYTES, 4096);
         }
         return content;
+    }
+
+    /**
+     * The first bytes of what the kernel has written, until the next copy. A look into native memory costs many times
+     * one into an array before the optimising compiler has come to it, and an unchanged backup is over by then.
+     */
+    ByteBuffer copyOf(MemorySegment written, int bytes) {
+        if (copy.capacity() < bytes) {
+            copy = ByteBuffer.allocate(bytes).order(ByteOrder.nativeOrder());
+        }
+        MemorySegment.copy(written, ValueLayout.JAVA_BYTE, 0, copy.array(), 0, bytes);
+        return copy;
     }
 
     @Override

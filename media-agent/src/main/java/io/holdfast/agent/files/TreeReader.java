@@ -675,19 +675,21 @@ final class TreeReader implements PieceWriter.Source {
         private ManifestEntry entryOf(SourceFolder folder, Reference node) {
             byte[] name = folder.at.name();
             SourceFolder above = folder.parent;
-            FileAttributes attributes =
-                    above == null || moment.isJoint(folder.path())
-                            ? attributes(folder, TOP, folder.stat, flags(folder), false)
-                            : attributes(above, name, folder.stat, flags(folder), false);
-            return ManifestEntry.directory(name, attributes, node);
-        }
-
-        private int flags(SourceFolder folder) {
+            byte[] path = folder.path();
+            int flags = 0;
+            boolean bare = false;
             try {
-                return Posix.flags(open(folder), folder.path());
+                int fd = open(path);
+                flags = Posix.flags(fd, path);
+                bare = Posix.flistxattr(fd, path).isEmpty();
             } catch (IOException e) {
-                return 0; // it may not be read, or it vanished, which was told
+                // It may not be read, or it vanished, which was told.
             }
+            FileAttributes attributes =
+                    above == null || moment.isJoint(path)
+                            ? attributes(folder, TOP, folder.stat, flags, bare)
+                            : attributes(above, name, folder.stat, flags, bare);
+            return ManifestEntry.directory(name, attributes, node);
         }
     }
 }
