@@ -1,5 +1,6 @@
 package io.holdfast.replication.state;
 
+import io.holdfast.agent.Memo;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Resource;
@@ -30,15 +31,22 @@ public final class Awaited {
     private static final String AGENT = "agent/";
     private static final int MOST_NAMED = 5;
 
+    private static final Memo<List<VersionedResource>, Map<UUID, Long>> UNTIL = new Memo<>();
+
     private final ClusterState state;
 
     /** Until which second the agents of a client are revoked. */
-    private final Map<UUID, Long> until = new HashMap<>();
+    private final Map<UUID, Long> until;
 
-    /** Reads all revocations once. */
+    /** Cheap: the revocations are read again only when they have changed. */
     public Awaited(ClusterState state) {
         this.state = state;
-        for (VersionedResource resource : state.resources(Resource.Type.REVOCATION)) {
+        this.until = UNTIL.of(state.resources(Resource.Type.REVOCATION), Awaited::until);
+    }
+
+    private static Map<UUID, Long> until(List<VersionedResource> revocations) {
+        Map<UUID, Long> until = new HashMap<>();
+        for (VersionedResource resource : revocations) {
             RevocationResource.of(resource.resource())
                     .line()
                     .ifPresent(line -> {
@@ -49,6 +57,7 @@ public final class Awaited {
                                 .forEach(client -> until.merge(client, second, Math::max));
                     });
         }
+        return until;
     }
 
     /** The clients that were ever revoked: all pieces of others are waited for. */
