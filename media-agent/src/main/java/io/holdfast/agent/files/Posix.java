@@ -324,13 +324,13 @@ final class Posix {
             }
             // struct dirent64: u64 inode, i64 offset, u16 length, u8 type, name, zero
             ByteBuffer read = memory.copyOf(entries, (int) size);
-            byte[] bytes = read.array();
             for (int at = 0; at < size; at += read.getChar(at + 16)) {
                 int end = at + 19;
-                while (bytes[end] != 0) {
+                while (read.get(end) != 0) {
                     end++;
                 }
-                byte[] name = Arrays.copyOfRange(bytes, at + 19, end);
+                byte[] name = new byte[end - at - 19];
+                read.get(at + 19, name);
                 room -= Slices.NAME_BYTES + name.length;
                 if (room < 0) {
                     throw new Failure("take the names of all files in memory in", path, ENOMEM);
