@@ -65,7 +65,7 @@ final class Doorway {
         if (!stay.isSignedIn()) {
             return stay.stopStranger();
         }
-        stay.welcome();
+        stay.welcome(stay.self().name());
         return request.getContentLength() > MOST_BYTES
                 ? Optional.of(
                         stay.problem(

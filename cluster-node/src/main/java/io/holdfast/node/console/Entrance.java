@@ -57,7 +57,7 @@ final class Entrance {
             return Optional.of(visit.refuseForged());
         }
         if (person.isPresent()) {
-            visit.welcome();
+            visit.welcome(visit.name());
             return allowance.take(visit.name(), request.getContentLength())
                     ? Optional.empty()
                     : Optional.of(

@@ -96,10 +96,10 @@ public abstract class Exchange {
                 "Open this site yourself, and do it there.");
     }
 
-    /** It has shown a session: no flood of strangers takes the place of its connection. */
-    public void welcome() {
+    /** It has shown a session of that person: no flood of strangers takes the place of its connection. */
+    public void welcome(String who) {
         if (request instanceof NettyHttpRequest<?> netty) {
-            Browsers.welcome(netty.getChannelHandlerContext().channel());
+            Browsers.welcome(netty.getChannelHandlerContext().channel(), who);
         }
     }
 

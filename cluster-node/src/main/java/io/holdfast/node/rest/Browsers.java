@@ -6,13 +6,14 @@ import io.micronaut.http.server.netty.NettyServerCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer.ChannelRole;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
-import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
-import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.AttributeKey;
 import io.netty.util.ReferenceCountUtil;
 
@@ -20,9 +21,12 @@ import io.netty.util.ReferenceCountUtil;
  * Bounds the connections of a server at which everybody may shake hands. A connection is a stranger's until it has shown a
  * session. Strangers make way for each other, and those who are known for each other, as {@link OpenConnections} says. A
  * connection carries one request at a time, as a browser's does, and has a {@link RequestDeadline}; {@link HeadParts} and
- * {@link TlsAnswers} bound its memory. Thread-safe.
+ * {@link TlsAnswers} bound its memory. A stranger's ends after {@value #OF_STRANGER} answers, so that what he can ask is paced
+ * with his connections. Thread-safe.
  */
 public final class Browsers implements NettyServerCustomizer {
+    static final int OF_STRANGER = 16;
+
     private static final AttributeKey<Runnable> WELCOME = AttributeKey.valueOf("holdfast.welcome");
 
     private final OpenConnections strangers = new OpenConnections();
@@ -30,10 +34,11 @@ public final class Browsers implements NettyServerCustomizer {
     private final StrangersBytes sent = new StrangersBytes();
 
     /** A connection has shown a session: no flood of strangers takes its place. */
-    public static void welcome(Channel channel) {
+    public static void welcome(Channel channel, String who) {
         Runnable once = channel.attr(WELCOME).getAndSet(null);
         if (once != null) {
             once.run();
+            Connections.proven(channel, who);
         }
     }
 
@@ -44,21 +49,12 @@ public final class Browsers implements NettyServerCustomizer {
 
     private void bound(Channel channel) {
         String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
-        ChannelHandler counter = sent.counter();
+        sent.bound(channel.pipeline());
         channel.pipeline()
-                .addFirst(counter)
                 .addAfter(codec, null, new RequestDeadline())
                 .addAfter(codec, null, new OneAtATime());
         HeadParts.bound(channel.pipeline());
         TlsAnswers.bound(channel.pipeline());
-        channel.pipeline()
-                .get(SslHandler.class)
-                .handshakeFuture()
-                .addListener(shaken -> {
-                    if (shaken.isSuccess()) {
-                        channel.pipeline().remove(counter);
-                    }
-                });
         OpenConnections.Connection stranger = count(strangers, channel);
         channel.attr(WELCOME)
                 .set(() -> {
@@ -77,11 +73,14 @@ public final class Browsers implements NettyServerCustomizer {
     /** Cuts whoever asks before the last answer has begun, or sends what would have to be unpacked. */
     private static final class OneAtATime extends ChannelDuplexHandler {
         private boolean asked;
+        private int answers;
+        private boolean last;
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             if (message instanceof HttpRequest request) {
                 if (asked
+                        || last
                         || request.decoderResult().isFailure()
                         || request.headers().contains(HttpHeaderNames.CONTENT_ENCODING)
                         || request.headers().contains(HttpHeaderNames.TRANSFER_ENCODING)) {
@@ -98,8 +97,18 @@ public final class Browsers implements NettyServerCustomizer {
 
         @Override
         public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-            asked &= !(message instanceof HttpResponse);
-            var _ = context.write(message, promise);
+            if (message instanceof HttpResponse response) {
+                asked = false;
+                if (context.channel().attr(WELCOME).get() != null && ++answers >= OF_STRANGER) {
+                    response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
+                    last = true;
+                }
+            }
+            if (last && message instanceof LastHttpContent) {
+                context.write(message, promise.unvoid()).addListener(ChannelFutureListener.CLOSE);
+            } else {
+                var _ = context.write(message, promise);
+            }
         }
 
         /** Strangers write nothing into the log; nor does a browser that does not trust the certificate yet. */

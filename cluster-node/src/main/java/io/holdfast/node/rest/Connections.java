@@ -1,7 +1,7 @@
 package io.holdfast.node.rest;
 
 import io.holdfast.agent.Alarms;
-import io.holdfast.agent.tls.Admission;
+import io.holdfast.agent.tls.Doorman;
 import io.holdfast.agent.tls.OpenConnections;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.micronaut.context.event.BeanCreatedEvent;
@@ -10,10 +10,10 @@ import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer.ChannelRole;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.AttributeKey;
 import jakarta.inject.Singleton;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -21,9 +21,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLPeerUnverifiedException;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds what connections can take from the node. {@link Admission} is asked before anything is made for one, and {@link
+ * Bounds what connections can take from the node. A {@link Doorman} is asked before anything is made for one, and {@link
  * OpenConnections} which of those stay that have not finished the handshake. Each has a {@link RequestDeadline}. A peer
  * may have {@value #MAX_OF_PEER}.
  */
@@ -31,6 +32,9 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 final class Connections
         implements BeanCreatedEventListener<NettyServerCustomizer.Registry>, NettyServerCustomizer {
     static final int MAX_OF_PEER = 100;
+
+    /** Of each connection that was let in. */
+    private static final AttributeKey<Doorman.Guest> GUEST = AttributeKey.valueOf("holdfast.guest");
 
     private final Alarms alarms;
     private final OpenConnections strangers = new OpenConnections();
@@ -79,29 +83,46 @@ final class Connections
         OpenConnections.Connection stranger =
                 strangers.met(channel.remoteAddress(), () -> cut(channel));
         channel.closeFuture().addListener(_ -> stranger.closed());
-        ChannelHandler counter = sent.counter();
-        channel.pipeline().addFirst(counter);
+        sent.bound(channel.pipeline());
         tls.handshakeFuture()
                 .addListener(shaken -> {
                     stranger.closed();
                     if (shaken.isSuccess()) {
-                        channel.pipeline().remove(counter);
-                        count(channel, identity(tls));
+                        PeerIdentity peer = identity(tls);
+                        proven(channel, peer.subject());
+                        count(channel, peer);
                     }
                 });
     }
 
     /** What a listener reads are new connections. */
     static final class Door extends ChannelInboundHandlerAdapter {
+        private @Nullable Doorman doorman;
+
         @Override
         public void channelRead(ChannelHandlerContext context, Object connection) {
-            Channel channel = (Channel) connection;
-            if (!Admission.ofProcess().enter()) {
-                channel.unsafe().closeForcibly();
-                return;
+            if (doorman == null) {
+                Doorman first = Doorman.at(context.channel().localAddress(), context.executor());
+                var _ = context.channel().closeFuture().addListener(_ -> first.close());
+                doorman = first;
             }
-            channel.closeFuture().addListener(_ -> Admission.ofProcess().leave());
-            context.fireChannelRead(connection);
+            Channel channel = (Channel) connection;
+            doorman.knock(
+                    channel.remoteAddress(),
+                    guest -> {
+                        channel.attr(GUEST).set(guest);
+                        var _ = channel.closeFuture().addListener(_ -> guest.closed());
+                        context.fireChannelRead(connection);
+                    },
+                    () -> channel.unsafe().closeForcibly());
+        }
+    }
+
+    /** The peer of a connection has shown who he is, and may be here. */
+    static void proven(Channel channel, String who) {
+        Doorman.Guest guest = channel.attr(GUEST).get();
+        if (guest != null) {
+            guest.proven(who);
         }
     }
 

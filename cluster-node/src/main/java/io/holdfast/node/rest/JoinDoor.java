@@ -2,6 +2,7 @@ package io.holdfast.node.rest;
 
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.join.Knock;
+import io.holdfast.agent.tls.Doorman;
 import io.holdfast.agent.tls.OpenConnections;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.ApiException;
@@ -41,14 +42,13 @@ import io.netty.handler.stream.ChunkedWriteHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -60,17 +60,15 @@ import org.slf4j.LoggerFactory;
  * of its own with one thread, so that the REST API shakes no stranger's hand, and a firewall can close this alone.
  *
  * <p>A connection carries one request, of {@value #MAX_WIRE_BYTES} bytes with its handshake, within {@value
- * #REQUEST_SECONDS} s; an address may open {@value #OF_ADDRESS} in that time. {@link OpenConnections} says which of too
+ * #REQUEST_SECONDS} s. A {@link Doorman} says when each comes in, and {@link OpenConnections} which of too
  * many stay. The agent's program goes to {@value #DOWNLOADS} invitations at once, twice to each.
  */
 public final class JoinDoor implements AutoCloseable {
-    static final int OF_ADDRESS = 100;
     static final int MAX_WIRE_BYTES = 16 << 10;
     private static final int REQUEST_SECONDS = 10;
     private static final int ANSWER_SECONDS = 60;
     private static final int DOWNLOAD_SECONDS = 1800;
     private static final int DOWNLOADS = 32;
-    private static final int ADDRESSES = 4096;
     private static final int MAX_LINE_BYTES = 256;
     private static final int MAX_HEADER_BYTES = 2048;
     private static final Pattern FETCH =
@@ -80,20 +78,13 @@ public final class JoinDoor implements AutoCloseable {
     private final SslContext tls;
     private final Reception reception;
     private final Supplier<Optional<Path>> archive;
-    private final LongSupplier nanoClock;
     private final EventLoopGroup loop;
     private final OpenConnections strangers = new OpenConnections();
     private final StrangersBytes sent = new StrangersBytes();
-    private final Quota<ByteBuffer> arrivals = new Quota<>(OF_ADDRESS, ADDRESSES);
     private final Quota<UUID> downloads = new Quota<>(2, DOWNLOADS);
-    private long countedSince;
     private int port;
 
-    private JoinDoor(
-            TlsMaterial own,
-            Reception reception,
-            Supplier<Optional<Path>> archive,
-            LongSupplier nanoClock)
+    private JoinDoor(TlsMaterial own, Reception reception, Supplier<Optional<Path>> archive)
             throws IOException {
         this.tls =
                 SslContextBuilder.forServer(own.keyManagerWithRoot())
@@ -102,8 +93,6 @@ public final class JoinDoor implements AutoCloseable {
                         .build();
         this.reception = reception;
         this.archive = archive;
-        this.nanoClock = nanoClock;
-        this.countedSince = nanoClock.getAsLong();
         this.loop =
                 new MultiThreadIoEventLoopGroup(
                         1, new DefaultThreadFactory("join-door", true), NioIoHandler.newFactory());
@@ -117,18 +106,16 @@ public final class JoinDoor implements AutoCloseable {
                 new InetSocketAddress(Listening.host(at.host()), at.requirePort()),
                 tls,
                 reception,
-                Invitation::agentArchive,
-                System::nanoTime);
+                Invitation::agentArchive);
     }
 
     static JoinDoor open(
             InetSocketAddress at,
             TlsMaterial tls,
             Reception reception,
-            Supplier<Optional<Path>> archive,
-            LongSupplier nanoClock)
+            Supplier<Optional<Path>> archive)
             throws IOException {
-        JoinDoor door = new JoinDoor(tls, reception, archive, nanoClock);
+        JoinDoor door = new JoinDoor(tls, reception, archive);
         ChannelFuture bound =
                 new ServerBootstrap()
                         .group(door.loop)
@@ -164,26 +151,17 @@ public final class JoinDoor implements AutoCloseable {
     }
 
     private void meet(Channel channel) {
-        long now = nanoClock.getAsLong();
-        if (now - countedSince > TimeUnit.SECONDS.toNanos(REQUEST_SECONDS)) {
-            arrivals.clear();
-            countedSince = now;
-        }
-        if (!arrivals.take(OpenConnections.network(channel.remoteAddress()))) {
-            var _ = channel.close();
-            return;
-        }
         Visit visit = new Visit(channel);
         channel.closeFuture().addListener(_ -> visit.over());
         channel.pipeline()
                 .addLast(
                         new Meter(),
-                        sent.counter(),
                         tls.newHandler(channel.alloc()),
                         new HttpServerCodec(MAX_LINE_BYTES, MAX_HEADER_BYTES, Knock.MAX_BYTES),
                         new HttpObjectAggregator(Knock.MAX_BYTES, true),
                         new ChunkedWriteHandler(),
                         visit);
+        sent.bound(channel.pipeline());
         HeadParts.bound(channel.pipeline());
     }
 
@@ -250,9 +228,9 @@ public final class JoinDoor implements AutoCloseable {
             if (fetch.matches()) {
                 fetch(UUID.fromString(fetch.group(1)), fetch.group(2) != null);
             } else if (call.equals("POST " + Knock.CLAIM)) {
-                decide(() -> reception.claim(Knock.parse(body), from));
+                decide(body, knock -> reception.claim(knock, from));
             } else if (call.equals("POST " + Knock.DONE)) {
-                decide(() -> reception.done(Knock.parse(body)));
+                decide(body, reception::done);
             } else {
                 refuse(
                         HttpResponseStatus.NOT_FOUND,
@@ -260,11 +238,14 @@ public final class JoinDoor implements AutoCloseable {
             }
         }
 
-        private void decide(Supplier<Json> decision) {
+        private void decide(String body, Function<Knock, Json> decision) {
             allow(ANSWER_SECONDS);
             Thread.startVirtualThread(() -> {
                 try {
-                    send(HttpResponseStatus.OK, decision.get().print());
+                    Knock knock = Knock.parse(body);
+                    Json answer = decision.apply(knock);
+                    proven(knock.invitation());
+                    send(HttpResponseStatus.OK, answer.print());
                 } catch (ApiException e) {
                     refuse(
                             HttpResponseStatus.valueOf(e.kind().httpStatus()),
@@ -282,13 +263,20 @@ public final class JoinDoor implements AutoCloseable {
             });
         }
 
+        private void proven(UUID invitation) {
+            Connections.proven(channel, "invitation/" + invitation);
+        }
+
         private void fetch(UUID invitation, boolean program) throws IOException {
             Optional<String> script = reception.script(invitation);
             if (script.isEmpty()) {
                 refuse(
                         HttpResponseStatus.GONE,
                         "This line was used, or has expired. Ask for a new one");
-            } else if (program) {
+                return;
+            }
+            proven(invitation);
+            if (program) {
                 download(invitation);
             } else {
                 send(HttpResponseStatus.OK, script.get());

@@ -27,8 +27,4 @@ final class Quota<K> {
     void giveBack(K who) {
         held.computeIfPresent(who, (_, has) -> has == 1 ? null : has - 1);
     }
-
-    void clear() {
-        held.clear();
-    }
 }

@@ -1,9 +1,12 @@
 package io.holdfast.node.rest;
 
+import io.holdfast.agent.tls.Handshake;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.ssl.SslHandler;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -17,16 +20,32 @@ final class StrangersBytes {
 
     private final AtomicLong all = new AtomicLong();
 
-    /** For one connection, to stand before TLS. What it has let through counts until it is removed. */
-    ChannelHandler counter() {
+    /** Stands before the TLS of a connection until its {@link Handshake} is over. */
+    void bound(ChannelPipeline pipeline) {
+        SslHandler tls = pipeline.get(SslHandler.class);
+        Handshake.keepCheap(tls.engine());
+        ChannelHandler counter = counter();
+        pipeline.addFirst(counter);
+        tls.handshakeFuture()
+                .addListener(shaken -> {
+                    if (shaken.isSuccess()) {
+                        pipeline.remove(counter);
+                    }
+                });
+    }
+
+    /** What it has let through counts until it is removed. */
+    private ChannelHandler counter() {
         return new ChannelInboundHandlerAdapter() {
+            private final Handshake handshake = new Handshake();
             private long own;
 
             @Override
             public void channelRead(ChannelHandlerContext context, Object message) {
                 ByteBuf read = (ByteBuf) message;
                 own += read.readableBytes();
-                if (all.addAndGet(read.readableBytes()) > OF_ALL && own > USUAL) {
+                if ((all.addAndGet(read.readableBytes()) > OF_ALL && own > USUAL)
+                        || !handshake.goesOn(read.readableBytes())) {
                     read.release();
                     var _ = context.close();
                 } else {

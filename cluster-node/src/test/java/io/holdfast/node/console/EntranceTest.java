@@ -2,6 +2,7 @@ package io.holdfast.node.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.holdfast.agent.pki.Credentials;
@@ -15,7 +16,9 @@ import io.holdfast.node.rest.Allowance;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Rights;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.net.ServerSocket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
@@ -24,10 +27,12 @@ import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -141,6 +146,53 @@ class EntranceTest {
         assertThat(ask("POST /nowhere", SESSION, "csrf=%zz")).startsWith("HTTP/1.1 400");
         assertThat(ask("POST /nowhere", SESSION + "Origin: https://l1\r\n", "csrf=right"))
                 .startsWith("HTTP/1.1 404");
+    }
+
+    @Test
+    void aStrangerChoosesNoCostlyWayToAgreeOnKeys() throws IOException {
+        for (String group : List.of("ffdhe8192", "secp521r1")) {
+            try (SSLSocket socket = connect()) {
+                SSLParameters parameters = socket.getSSLParameters();
+                parameters.setNamedGroups(new String[] {group, "ffdhe2048"});
+                socket.setSSLParameters(parameters);
+                assertThatThrownBy(socket::startHandshake).isInstanceOf(IOException.class);
+            }
+        }
+    }
+
+    /** How many of forty requests on one connection are answered. */
+    private static int answered(String headers) throws IOException {
+        try (SSLSocket socket = connect()) {
+            BufferedReader in =
+                    new BufferedReader(
+                            new InputStreamReader(
+                                    socket.getInputStream(), StandardCharsets.ISO_8859_1));
+            for (int answers = 1; answers < 40; answers++) {
+                socket.getOutputStream()
+                        .write(
+                                ("GET /assets/htmx.js HTTP/1.1\r\nHost: l1\r\n" + headers + "\r\n")
+                                        .getBytes(StandardCharsets.UTF_8));
+                List<String> head = in.lines().takeWhile(line -> !line.isEmpty()).toList();
+                assertThat(head.getFirst()).contains("200");
+                for (String line : head) {
+                    if (line.toLowerCase(Locale.ROOT).startsWith("content-length: ")) {
+                        long length = Long.parseLong(line.split(" ", -1)[1]);
+                        assertThat(in.skip(length)).isEqualTo(length);
+                    }
+                }
+                if (head.stream().anyMatch("connection: close"::equalsIgnoreCase)) {
+                    assertThat(in.read()).isNegative();
+                    return answers;
+                }
+            }
+            return 40;
+        }
+    }
+
+    @Test
+    void aStrangerMustConnectAnewToAskMore() throws IOException {
+        assertThat(answered("")).isEqualTo(16);
+        assertThat(answered(SESSION)).isEqualTo(40);
     }
 
     @Test

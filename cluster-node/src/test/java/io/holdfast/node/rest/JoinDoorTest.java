@@ -7,6 +7,8 @@ import io.holdfast.agent.join.Knock;
 import io.holdfast.agent.join.Newcomer;
 import io.holdfast.agent.join.Token;
 import io.holdfast.agent.pki.Credentials;
+import io.holdfast.agent.tls.Doorman;
+import io.holdfast.agent.tls.Flood;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.RoleTable;
 import io.holdfast.node.api.ApiException;
@@ -14,19 +16,18 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Json;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -42,7 +43,6 @@ class JoinDoorTest {
     @TempDir Path temp;
     private final SecureRandom random = new SecureRandom();
     private final List<Knock> knocks = new CopyOnWriteArrayList<>();
-    private final AtomicLong nanos = new AtomicLong();
     private JoinDoor door;
     private Token token;
 
@@ -74,8 +74,7 @@ class JoinDoorTest {
                                         .build();
                             }
                         },
-                        () -> Optional.of(archive),
-                        nanos::get);
+                        () -> Optional.of(archive));
         token =
                 Token.create(
                         "agent",
@@ -200,13 +199,12 @@ class JoinDoorTest {
     }
 
     @Test
-    void anAddressThatFloodsWaits() throws IOException {
+    void anAddressThatFloodsIsNamedAndKeepsNobodyOut() throws Exception {
         open(PKI.of("node", "l1"));
-        for (int i = 0; i < JoinDoor.OF_ADDRESS; i++) {
-            new Socket("127.0.0.1", door.port()).close();
+        while (!Doorman.floods().contains(new Flood(door.port(), "127.0.0.2", ""))) {
+            new Socket("127.0.0.1", door.port(), InetAddress.ofLiteral("127.0.0.2"), 0).close();
+            Thread.sleep(1);
         }
-        assertThat(answer(nobody(), request("GET /join/{id}", ID, 0))).isEmpty();
-        nanos.set(Duration.ofMinutes(1).toNanos());
         assertThat(answer(nobody(), request("GET /join/{id}", ID, 0))).endsWith("true");
     }
 

@@ -8,9 +8,10 @@ import org.slf4j.LoggerFactory;
 /**
  * How many connections this process accepts, on all its ports together. Whoever can reach a port can open thousands in a
  * second, faster than they can be looked at; without a bound at the very door the process would have no file left to open
- * for its own store, or no memory. Which of them may stay, {@link OpenConnections} says. Thread-safe.
+ * for its own store, or no memory. When each may come in, {@link Doorman} says, and which may stay, {@link
+ * OpenConnections}. Thread-safe.
  */
-public final class Admission {
+final class Admission {
     /** What one may take before it is looked at, and after: buffers, the state of its handshake. */
     private static final long BYTES_EACH = 64 << 10;
 
@@ -27,13 +28,18 @@ public final class Admission {
     }
 
     /** That of this process. */
-    public static Admission ofProcess() {
+    static Admission ofProcess() {
         return PROCESS;
     }
 
     /** Half of the files that the process may have open, and no more than its memory bears. */
     static int most(long files, long heapBytes) {
         return Math.clamp(Math.min(files / 2, heapBytes / BYTES_EACH), 64, 1 << 20);
+    }
+
+    /** How many more may wait at each port, unread. They take a file each, and hardly any memory. */
+    int waiting() {
+        return Math.min(most / 8, 1024);
     }
 
     private static long files() {
@@ -52,7 +58,7 @@ public final class Admission {
      *
      * @return false when there is no place: the connection is to be closed at once
      */
-    public boolean enter() {
+    boolean enter() {
         if (open.incrementAndGet() <= most) {
             return true;
         }
@@ -66,7 +72,7 @@ public final class Admission {
     }
 
     /** One of those that were let in is closed. */
-    public void leave() {
+    void leave() {
         open.decrementAndGet();
     }
 }

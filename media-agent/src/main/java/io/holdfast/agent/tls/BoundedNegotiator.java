@@ -13,6 +13,7 @@ import io.grpc.netty.shaded.io.netty.util.AsciiString;
 import io.grpc.netty.shaded.io.netty.util.concurrent.ScheduledFuture;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -49,8 +50,9 @@ final class BoundedNegotiator implements ProtocolNegotiator {
      * Of a server: {@link OpenConnections} counts its connections, {@link FrameBuffers} what agents say there.
      *
      * @param judge refuses peers whose certificates have ended or are revoked: they are told so, and cut
+     * @param roles that may call something there
      */
-    static BoundedNegotiator ofServer(SslContext context, Judge judge) {
+    static BoundedNegotiator ofServer(SslContext context, Judge judge, Set<String> roles) {
         OpenConnections connections = new OpenConnections();
         return new BoundedNegotiator(
                 InternalProtocolNegotiators.serverTls(context),
@@ -63,7 +65,8 @@ final class BoundedNegotiator implements ProtocolNegotiator {
                                     });
                     var _ = channel.closeFuture().addListener(_ -> connection.closed());
                     return new AfterHandshake(session -> {
-                        if (!judge.lets(session)) {
+                        boolean lets = judge.lets(session);
+                        if (!lets) {
                             var _ =
                                     channel.eventLoop()
                                             .schedule(
@@ -74,7 +77,14 @@ final class BoundedNegotiator implements ProtocolNegotiator {
                                                     TimeUnit.SECONDS);
                         }
                         cutWhenRevoked(channel, session, judge);
-                        return letIn(connection.shaken(session), channel, http);
+                        PeerIdentity peer = connection.shaken(session);
+                        Doorman.Guest guest = channel.attr(ServerLoops.GUEST).get();
+                        if (lets && roles.contains(peer.role())) {
+                            guest.proven(peer.subject());
+                        } else {
+                            guest.refused(peer.subject());
+                        }
+                        return letIn(peer, channel, http);
                     });
                 });
     }
@@ -141,6 +151,8 @@ final class BoundedNegotiator implements ProtocolNegotiator {
                 (channel, http) ->
                         new AfterHandshake(_ -> {
                             makeRoom(agent, open, channel);
+                            KnownAddresses.OF_PROCESS.add(
+                                    agent, Source.of(channel.remoteAddress()));
                             http.addListener(new BoundedStreams(agent, kept, channel));
                             return new FrameBuffers(agent, kept, false).ofAnswersOn(http);
                         }));

@@ -43,6 +43,7 @@ import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -133,8 +134,12 @@ public final class GrpcTls {
                 SslContextBuilder.forServer(tls.keyManager())
                         .trustManager(tls.clusterTrustManager(GrpcTls::unknownAuthority))
                         .clientAuth(ClientAuth.REQUIRE);
+        Set<String> callers = new HashSet<>();
+        services.values().forEach(callers::addAll);
         NettyServerBuilder builder =
-                ServerLoops.in(NettyServerBuilder.forAddress(addresses.get(0)))
+                ServerLoops.in(
+                                NettyServerBuilder.forAddress(addresses.get(0)),
+                                callers.contains(PeerIdentity.AGENT))
                         .protocolNegotiator(
                                 BoundedNegotiator.ofServer(
                                         build(ssl),
@@ -153,7 +158,8 @@ public final class GrpcTls {
                                             public long version() {
                                                 return tls.revocations().version();
                                             }
-                                        }))
+                                        },
+                                        callers))
                         .executor(
                                 Executors.newThreadPerTaskExecutor(
                                         Thread.ofVirtual().name("grpc-", 0).factory()))
@@ -170,7 +176,7 @@ public final class GrpcTls {
                         .permitKeepAliveWithoutCalls(true)
                         .fallbackHandlerRegistry(new UnknownMethods())
                         .addTransportFilter(PeerInterceptor.judging(tls));
-        if (services.values().stream().anyMatch(roles -> roles.contains(PeerIdentity.STORAGE))) {
+        if (callers.contains(PeerIdentity.STORAGE)) {
             builder.initialFlowControlWindow(WINDOW_BYTES);
         }
         for (InetSocketAddress address : addresses.subList(1, addresses.size())) {

@@ -74,7 +74,7 @@ public final class OpenConnections {
     }
 
     /** Where somebody comes from, as bounds count it: an IPv4 address, or an IPv6 network. */
-    public static ByteBuffer network(SocketAddress from) {
+    private static ByteBuffer network(SocketAddress from) {
         InetAddress address = from instanceof InetSocketAddress inet ? inet.getAddress() : null;
         byte[] bytes = address == null ? new byte[0] : address.getAddress();
         return ByteBuffer.wrap(bytes, 0, Math.min(bytes.length, NETWORK_BYTES));

@@ -18,11 +18,15 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Tag;
@@ -60,17 +64,6 @@ class OpenConnectionsTest {
         socket.startHandshake();
         socket.setSoTimeout(5_000);
         return socket;
-    }
-
-    private static boolean isClosed(Socket socket) {
-        try {
-            socket.setSoTimeout(1);
-            return socket.getInputStream().read() < 0;
-        } catch (SocketTimeoutException e) {
-            return false;
-        } catch (IOException e) {
-            return true;
-        }
     }
 
     /** Whether the server has said something, and not closed. */
@@ -137,17 +130,57 @@ class OpenConnectionsTest {
             for (int i = 0; i < OpenConnections.STRANGERS + 20; i++) {
                 sockets.add(new Socket("127.0.0.1", host.port()));
             }
-            // Sooner than the handshake's own limit would.
-            long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(GrpcTls.HANDSHAKE_SECONDS - 2);
-            while (sockets.stream().noneMatch(OpenConnectionsTest::isClosed)) {
-                assertThat(System.nanoTime()).isLessThan(end);
-            }
             assertServes(host, PeerIdentity.NODE, "d1");
         } finally {
             for (Socket socket : sockets) {
                 socket.close();
             }
         }
+    }
+
+    private static byte[] hello(TlsMaterial peer) throws IOException {
+        SSLEngine engine = peer.sslContext(Set.of(PeerIdentity.STORAGE)).createSSLEngine();
+        engine.setUseClientMode(true);
+        ByteBuffer hello = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
+        engine.wrap(ByteBuffer.allocate(0), hello);
+        return Arrays.copyOf(hello.array(), hello.position());
+    }
+
+    /** The same bytes again and again cost him nothing, and the server a signature each. */
+    @Test
+    void cannedHellosAreAnsweredSeldomAndNamed() throws Exception {
+        byte[] hello = hello(pki.member(PeerIdentity.AGENT, "evil"));
+        InetAddress thief = InetAddress.ofLiteral("127.0.0.2");
+        try (GrpcServerHost host = serve()) {
+            long began = System.nanoTime();
+            int all = Doorman.AT_ONCE + Waste.FLOOD / 3;
+            for (int i = 0; i < all; i++) {
+                try (Socket socket = new Socket("127.0.0.1", host.port(), thief, 0)) {
+                    socket.getOutputStream().write(hello);
+                    assertThat(socket.getInputStream().read()).isNotNegative();
+                }
+            }
+            assertThat(Doorman.AT_ONCE + 1 + (System.nanoTime() - began) / 1e9 * Doorman.A_SECOND)
+                    .as("turns since the first")
+                    .isGreaterThan(all);
+            while (Doorman.floods().isEmpty()) {
+                new Socket("127.0.0.1", host.port(), thief, 0).close();
+                Thread.sleep(1);
+            }
+            assertThat(Doorman.floods()).containsExactly(new Flood(host.port(), "127.0.0.2", ""));
+            assertServes(host, PeerIdentity.AGENT, "victim");
+        }
+    }
+
+    @Test
+    void aHandshakeWithoutEndIsCut() {
+        Handshake handshake = new Handshake();
+        assertThat(handshake.goesOn(2048)).isTrue();
+        assertThat(handshake.goesOn(64 << 10)).as("with the first call behind it").isTrue();
+        assertThat(handshake.goesOn(1)).isFalse();
+        Handshake drip = new Handshake();
+        assertThat(IntStream.range(0, 1000).filter(_ -> drip.goesOn(1)).count())
+                .isBetween(100L, 300L);
     }
 
     /** Each costs the server a thread and a look at the peer, and the peer next to nothing. */

@@ -1,13 +1,17 @@
 package io.holdfast.replication.raft;
 
+import io.holdfast.agent.tls.Handshake;
 import io.holdfast.agent.tls.OpenConnections;
+import io.holdfast.agent.tls.PeerIdentity;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiators;
+import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandler;
 import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
@@ -56,9 +60,11 @@ final class BoundedRaft implements ProtocolNegotiator {
         tls.close();
     }
 
-    /** Waits for the handshake, whose handler is there when bytes arrive. */
+    /** Waits for the end of the handshake, whose handler is there when bytes arrive. */
     private static final class FirstBytes extends ChannelInboundHandlerAdapter {
         private final OpenConnections.Connection met;
+        private final Handshake handshake = new Handshake();
+        private boolean begun;
 
         FirstBytes(OpenConnections.Connection met) {
             this.met = met;
@@ -66,16 +72,32 @@ final class BoundedRaft implements ProtocolNegotiator {
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object bytes) {
-            SslHandler handler = context.pipeline().get(SslHandler.class);
+            if (!begun) {
+                begun = true;
+                begin(context.channel());
+            }
+            if (handshake.goesOn(((ByteBuf) bytes).readableBytes())) {
+                context.fireChannelRead(bytes);
+            } else {
+                ((ByteBuf) bytes).release();
+                var _ = context.close();
+            }
+        }
+
+        private void begin(Channel channel) {
+            SslHandler tls = channel.pipeline().get(SslHandler.class);
+            if (!(tls.engine() instanceof ReferenceCountedOpenSslEngine)) {
+                Handshake.keepCheap(tls.engine());
+            }
             var _ =
-                    handler.handshakeFuture()
+                    tls.handshakeFuture()
                             .addListener(shaken -> {
                                 if (shaken.isSuccess()) {
-                                    var _ = met.shaken(handler.engine().getSession());
+                                    channel.pipeline().remove(this);
+                                    PeerIdentity peer = met.shaken(tls.engine().getSession());
+                                    channel.attr(RaftLoops.GUEST).get().proven(peer.subject());
                                 }
                             });
-            context.fireChannelRead(bytes);
-            context.pipeline().remove(this);
         }
     }
 }

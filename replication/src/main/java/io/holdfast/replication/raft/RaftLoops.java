@@ -1,6 +1,6 @@
 package io.holdfast.replication.raft;
 
-import io.holdfast.agent.tls.Admission;
+import io.holdfast.agent.tls.Doorman;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
@@ -12,10 +12,15 @@ import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollEventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollServerSocketChannel;
 import org.apache.ratis.thirdparty.io.netty.channel.nio.NioEventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioServerSocketChannel;
+import org.apache.ratis.thirdparty.io.netty.util.AttributeKey;
 import org.apache.ratis.thirdparty.io.netty.util.concurrent.DefaultThreadFactory;
+import org.jspecify.annotations.Nullable;
 
 /** What {@code agent.tls.ServerLoops} does for the agents' services, for Ratis' own copy of gRPC. */
 final class RaftLoops {
+    /** Of each connection that was let in. */
+    static final AttributeKey<Doorman.Guest> GUEST = AttributeKey.valueOf("holdfast.guest");
+
     private static final EventLoopGroup ACCEPT = group(1, "raft-accept");
     private static final EventLoopGroup SERVE = group(0, "raft-serve");
 
@@ -41,16 +46,26 @@ final class RaftLoops {
         return listener;
     }
 
+    /** What a listener reads are new connections. */
     private static final class Door extends ChannelInboundHandlerAdapter {
+        private @Nullable Doorman doorman;
+
         @Override
         public void channelRead(ChannelHandlerContext context, Object connection) {
-            Channel channel = (Channel) connection;
-            if (!Admission.ofProcess().enter()) {
-                channel.unsafe().closeForcibly();
-                return;
+            if (doorman == null) {
+                Doorman first = Doorman.at(context.channel().localAddress(), context.executor());
+                var _ = context.channel().closeFuture().addListener(_ -> first.close());
+                doorman = first;
             }
-            var _ = channel.closeFuture().addListener(_ -> Admission.ofProcess().leave());
-            context.fireChannelRead(connection);
+            Channel channel = (Channel) connection;
+            doorman.knock(
+                    channel.remoteAddress(),
+                    guest -> {
+                        channel.attr(GUEST).set(guest);
+                        var _ = channel.closeFuture().addListener(_ -> guest.closed());
+                        context.fireChannelRead(connection);
+                    },
+                    () -> channel.unsafe().closeForcibly());
         }
     }
 }

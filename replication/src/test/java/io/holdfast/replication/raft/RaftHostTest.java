@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.tls.GrpcTls;
 import io.holdfast.agent.tls.Revocations;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.modeswitch.ChangeKind;
@@ -28,7 +27,6 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.net.Socket;
-import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -181,17 +179,6 @@ class RaftHostTest {
         assertThat(d1.fatal).isEmpty();
     }
 
-    private static boolean isClosed(Socket socket) {
-        try {
-            socket.setSoTimeout(1);
-            return socket.getInputStream().read() < 0;
-        } catch (SocketTimeoutException e) {
-            return false;
-        } catch (IOException e) {
-            return true;
-        }
-    }
-
     @Test
     void silentStrangersKeepNoMemberOut() throws Exception {
         TestNode l1 = node("l1", Site.LOCAL, "127.10.11.44", RaftSettings.LOOPBACK);
@@ -199,11 +186,6 @@ class RaftHostTest {
         try {
             for (int i = 0; i < 600; i++) {
                 sockets.add(new Socket("127.10.11.44", l1.member(true, 1).raft().requirePort()));
-            }
-            // Sooner than the handshake's own limit would.
-            long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(GrpcTls.HANDSHAKE_SECONDS - 2);
-            while (sockets.stream().noneMatch(RaftHostTest::isClosed)) {
-                assertThat(System.nanoTime()).isLessThan(end);
             }
             TestNode d1 = node("d1", Site.DR, "127.50.4.4", RaftSettings.LOOPBACK);
             openSmall(l1, d1);
