@@ -201,9 +201,7 @@ final class FolderCollector {
             for (int n = pieces.nextSetBit(0); n >= 0; n = pieces.nextSetBit(n + 1)) {
                 ChunkIndex.Located at = index.get(n);
                 PieceHeader piece = PieceHeader.parse(reader.read(at.id()));
-                if (piece.part()
-                        ? !ended.partless().contains(piece.job())
-                        : !ended.disown(piece.job(), at.id())) {
+                if (piece.part() ? !ended.disownPart(piece) : !ended.disown(piece.job(), at.id())) {
                     parts.add(n, piece);
                     roots.set(n, !piece.part() && !expired.contains(at.id()));
                 }
@@ -486,7 +484,7 @@ final class FolderCollector {
         for (int n = pieces.nextSetBit(0); n >= 0; n = pieces.nextSetBit(n + 1)) {
             ChunkIndex.Located at = index.get(n);
             PieceHeader piece = PieceHeader.parse(reader.read(at.id()));
-            if (piece.part() && !fates.dropsParts(piece.job())) {
+            if (piece.part() && !fates.dropsPart(piece)) {
                 parts.add(n, piece);
                 continue;
             }

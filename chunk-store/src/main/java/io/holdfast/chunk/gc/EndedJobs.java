@@ -1,9 +1,9 @@
 package io.holdfast.chunk.gc;
 
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -12,21 +12,28 @@ import java.util.UUID;
  * it. An agent that died between commit and report leaves one; a stolen one could leave thousands.
  *
  * @param pieces by job; empty where a job has reported none
- * @param partless those of them whose part pieces are nobody's, too: their client is revoked
+ * @param revoked until which second since 1970 clients are revoked: the part pieces of their jobs until then are nobody's, too,
+ *     also where the record has forgotten the job
  */
-public record EndedJobs(Map<UUID, Optional<ChunkId>> pieces, Set<UUID> partless) {
+public record EndedJobs(Map<UUID, Optional<ChunkId>> pieces, Map<UUID, Long> revoked) {
     /** Knows of none: every whole piece is somebody's. */
     public static final EndedJobs NONE = new EndedJobs(Map.of());
 
     /** Copies both. */
     public EndedJobs {
         pieces = Map.copyOf(pieces);
-        partless = Set.copyOf(partless);
+        revoked = Map.copyOf(revoked);
     }
 
     /** Whose parts end by themselves. */
     public EndedJobs(Map<UUID, Optional<ChunkId>> pieces) {
-        this(pieces, Set.of());
+        this(pieces, Map.of());
+    }
+
+    /** Whether a part piece is nobody's. */
+    public boolean disownPart(PieceHeader part) {
+        return part.record().backupTimeMicros() / 1_000_000
+                <= revoked.getOrDefault(part.record().client(), Long.MIN_VALUE);
     }
 
     /** Whether a whole piece is nobody's. */

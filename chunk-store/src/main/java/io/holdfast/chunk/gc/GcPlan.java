@@ -1,6 +1,7 @@
 package io.holdfast.chunk.gc;
 
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -86,8 +87,8 @@ public record GcPlan(
         /** Of one that a job has made. */
         Fate of(UUID job, ChunkId header);
 
-        /** Whether a job's part pieces are nobody's, see {@link EndedJobs}. */
-        default boolean dropsParts(UUID job) {
+        /** Whether a part piece is nobody's, see {@link EndedJobs}. */
+        default boolean dropsPart(PieceHeader part) {
             return false;
         }
 

@@ -167,15 +167,19 @@ class FolderSweepTest {
     }
 
     @Test
-    void thePartOfARevokedClientGoesAtOnce() throws Exception {
+    void thePartOfARevokedClientGoesAtOnceThoughItsJobIsForgotten() throws Exception {
         List<byte[]> part = new ArrayList<>(Samples.pieceFrames(1, 30));
         PieceHeader header = PieceHeader.parse(part.removeLast());
         part.add(Samples.like(header, header.record(), true).frame());
         day = header.record().backupTimeMicros() / DAY;
         put(Samples.SESSION, part);
         store.release(Samples.SESSION);
-        EndedJobs ended =
-                new EndedJobs(Map.of(header.job(), Optional.empty()), Set.of(header.job()));
+        UUID client = header.record().client();
+        long began = header.record().backupTimeMicros() / 1_000_000;
+        assertThat(new EndedJobs(Map.of(), Map.of(client, began - 1)).disownPart(header))
+                .as("with its new keys")
+                .isFalse();
+        EndedJobs ended = new EndedJobs(Map.of(), Map.of(client, began));
         for (int i = 0; i < 2; i++) {
             day += 2;
             store.mark(order(), Set.of(), ended);

@@ -11,6 +11,7 @@ import io.holdfast.agent.storage.CollectorClient;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.gc.EndedJobs;
 import io.holdfast.chunk.gc.RetentionPlan;
 import io.holdfast.node.api.GcPlanView;
 import io.holdfast.node.api.GcView;
@@ -198,11 +199,10 @@ final class GcReport {
                                         .setReason(
                                                 "no catalog lists it: its job has only just ended,"
                                                         + " or only the other site knows it;"
-                                                        + " else see: holdfast catalog rebuild --help"))
-                        .addAllEnded(
-                                CollectorClient.proto(
-                                        StoreCollectors.ended(
-                                                lookup.state(), collectors.nowMicros())));
+                                                        + " else see: holdfast catalog rebuild --help"));
+        EndedJobs ended = StoreCollectors.ended(lookup.state(), collectors.nowMicros());
+        request.addAllEnded(CollectorClient.proto(ended))
+                .addAllRevoked(CollectorClient.revoked(ended));
         fates.forEach((fate, ids) ->
                 request.addGroups(
                         FateGroup.newBuilder()

@@ -218,7 +218,6 @@ public final class StoreCollectors {
                         .filter(job -> job.kind().equals("backup") && !disputed.contains(job.id()))
                         .filter(job -> isOver(job, nowMicros, LEFT_BEHIND))
                         .toList();
-        Awaited awaited = new Awaited(state);
         return new EndedJobs(
                 over.stream()
                         .collect(
@@ -227,10 +226,7 @@ public final class StoreCollectors {
                                         job ->
                                                 job.pieceHeader()
                                                         .filter(_ -> job.state().isComplete()))),
-                over.stream()
-                        .filter(job -> !awaited.includes(job))
-                        .map(JobRecord::id)
-                        .collect(Collectors.toSet()));
+                new Awaited(state).revokedUntil());
     }
 
     private static boolean isOver(JobRecord job, long nowMicros, Duration since) {

@@ -124,12 +124,14 @@ class GarbageOrdersTest {
         long later = cluster.now() + 2 * 3_600_000_000L;
         assertThat(StoreCollectors.ended(cluster.state(), later).disown(failed.id(), reported))
                 .isTrue();
-        assertThat(StoreCollectors.ended(cluster.state(), later).partless()).isEmpty();
+        assertThat(StoreCollectors.ended(cluster.state(), later).revoked()).isEmpty();
 
         cluster.apply(cluster.revocation(TestCluster.CRIT));
         EndedJobs ended = StoreCollectors.ended(cluster.state(), later);
-        assertThat(ended.partless()).contains(failed.id());
-        assertThat(CollectorClient.proto(ended)).anyMatch(one -> one.getPartless());
+        assertThat(ended.revoked()).containsOnlyKeys(TestCluster.CRIT);
+        assertThat(CollectorClient.revoked(ended))
+                .singleElement()
+                .matches(one -> one.getUntilSecond() >= failed.openedMicros() / 1_000_000);
     }
 
     // ---------------------------------------------------------------- sessions without end

@@ -16,6 +16,7 @@ import io.holdfast.agent.proto.v1.GcOrder;
 import io.holdfast.agent.proto.v1.GcStanding;
 import io.holdfast.agent.proto.v1.MarkRequest;
 import io.holdfast.agent.proto.v1.RequestContext;
+import io.holdfast.agent.proto.v1.RevokedClient;
 import io.holdfast.agent.proto.v1.SweepRequest;
 import io.holdfast.agent.proto.v1.VerifyReply;
 import io.holdfast.agent.proto.v1.VerifyRequest;
@@ -115,7 +116,17 @@ public final class CollectorClient {
                         EndedJob.newBuilder()
                                 .setJob(Wire.bytes(job.getKey()))
                                 .setPiece(job.getValue().map(Wire::bytes).orElse(ByteString.EMPTY))
-                                .setPartless(ended.partless().contains(job.getKey()))
+                                .build())
+                .toList();
+    }
+
+    /** The form on the wire of {@link EndedJobs#revoked}. */
+    public static List<RevokedClient> revoked(EndedJobs ended) {
+        return ended.revoked().entrySet().stream()
+                .map(client ->
+                        RevokedClient.newBuilder()
+                                .setClient(Wire.bytes(client.getKey()))
+                                .setUntilSecond(client.getValue())
                                 .build())
                 .toList();
     }
@@ -131,6 +142,7 @@ public final class CollectorClient {
                         .setOrder(order)
                         .setExpired(Wire.bytes(List.copyOf(expired)))
                         .addAllEnded(proto(ended))
+                        .addAllRevoked(revoked(ended))
                         .build();
         CollectReply reply = call(() -> stub(CALL).mark(request));
         return read(() -> Work.of(reply.getWork()));

@@ -23,6 +23,7 @@ import io.holdfast.agent.proto.v1.FossilRun;
 import io.holdfast.agent.proto.v1.GcOrder;
 import io.holdfast.agent.proto.v1.GcStanding;
 import io.holdfast.agent.proto.v1.MarkRequest;
+import io.holdfast.agent.proto.v1.RevokedClient;
 import io.holdfast.agent.proto.v1.SweepRequest;
 import io.holdfast.agent.proto.v1.VerifyReply;
 import io.holdfast.agent.proto.v1.VerifyRequest;
@@ -32,6 +33,7 @@ import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.CollectedStore;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Verifier;
 import io.holdfast.chunk.gc.EndedJobs;
 import io.holdfast.chunk.gc.GcEffect;
@@ -227,7 +229,7 @@ public final class CollectorService extends CollectorGrpc.CollectorImplBase
                     UUID run = Wire.uuid(request.getRun(), "run id");
                     Set<ChunkId> expired =
                             new HashSet<>(Wire.chunkIds(request.getExpired(), MAX_IDS));
-                    EndedJobs ended = ended(request.getEndedList());
+                    EndedJobs ended = ended(request.getEndedList(), request.getRevokedList());
                     return work(
                             run, () -> mark(run, order(epoch, request.getOrder()), expired, ended));
                 });
@@ -250,7 +252,7 @@ public final class CollectorService extends CollectorGrpc.CollectorImplBase
                 });
     }
 
-    private static EndedJobs ended(List<EndedJob> jobs) {
+    private static EndedJobs ended(List<EndedJob> jobs, List<RevokedClient> revoked) {
         Map<UUID, Optional<ChunkId>> pieces = new HashMap<>();
         for (EndedJob job : jobs) {
             pieces.put(
@@ -261,10 +263,12 @@ public final class CollectorService extends CollectorGrpc.CollectorImplBase
         }
         return new EndedJobs(
                 pieces,
-                jobs.stream()
-                        .filter(EndedJob::getPartless)
-                        .map(job -> Wire.uuid(job.getJob(), "job id"))
-                        .collect(Collectors.toSet()));
+                revoked.stream()
+                        .collect(
+                                Collectors.toMap(
+                                        one -> Wire.uuid(one.getClient(), "client id"),
+                                        RevokedClient::getUntilSecond,
+                                        Math::max)));
     }
 
     private GcEvent.Order order(Epoch epoch, GcOrder order) {
@@ -469,7 +473,7 @@ public final class CollectorService extends CollectorGrpc.CollectorImplBase
             GcPlan.Fate unknown =
                     new GcPlan.Fate(
                             request.getUnknown().getStays(), request.getUnknown().getReason());
-            EndedJobs ended = ended(request.getEndedList());
+            EndedJobs ended = ended(request.getEndedList(), request.getRevokedList());
             GcPlan plan =
                     store.explain(
                             order(epoch, request.getOrder()),
@@ -483,8 +487,8 @@ public final class CollectorService extends CollectorGrpc.CollectorImplBase
                                 }
 
                                 @Override
-                                public boolean dropsParts(UUID job) {
-                                    return ended.partless().contains(job);
+                                public boolean dropsPart(PieceHeader part) {
+                                    return ended.disownPart(part);
                                 }
 
                                 @Override

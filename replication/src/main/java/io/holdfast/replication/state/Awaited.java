@@ -65,6 +65,11 @@ public final class Awaited {
         return Set.copyOf(until.keySet());
     }
 
+    /** Until which second since 1970 the agents of each of them are revoked. */
+    public Map<UUID, Long> revokedUntil() {
+        return Map.copyOf(until);
+    }
+
     /** Whether a client was revoked since a time, in epoch microseconds. */
     public boolean isRevokedSince(UUID client, long micros) {
         return isRevokedSince(until, client, micros);
