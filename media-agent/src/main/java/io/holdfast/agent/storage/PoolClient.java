@@ -334,6 +334,7 @@ public final class PoolClient implements Storage {
                 all.stream().mapToLong(StoreStatus::roomBytes).min().orElse(0) * all.size(),
                 all.stream().mapToLong(StoreStatus::spareBytes).min().orElse(0),
                 all.stream().mapToLong(StoreStatus::spareFrames).min().orElse(0),
+                all.stream().mapToLong(StoreStatus::usualDayBytes).sum(),
                 LogPosition.START);
     }
 }

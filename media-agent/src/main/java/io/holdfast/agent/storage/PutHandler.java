@@ -190,9 +190,10 @@ final class PutHandler implements StreamObserver<PutFrames> {
         }
     }
 
-    private static Optional<String> noRoom(
+    private Optional<String> noRoom(
             Sessions.Session session, ChunkStore.Usage usage, int frames, long left) {
         if (left < session.leaves(usage)) {
+            sessions.shares.refused(usage.freeBytes());
             return Optional.of(
                     "No space left for this client on the storage's disk: the rest is kept for"
                             + " other clients, replication and the cluster's own record");

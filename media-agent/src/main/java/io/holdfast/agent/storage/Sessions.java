@@ -11,6 +11,7 @@ import io.holdfast.agent.wire.Tickets;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkStore;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -241,13 +242,14 @@ final class Sessions {
 
     private final Map<UUID, Session> open = new ConcurrentHashMap<>();
     private final Map<UUID, Spent> jobs = new ConcurrentHashMap<>();
-    private final Map<String, Share> shares = new ConcurrentHashMap<>();
     private final Map<String, AnswerTimes> times = new ConcurrentHashMap<>();
     private final Slots slots;
     private final long idleNanos;
     private final LongSupplier nanoClock;
     private final Opening opening;
     private final Consumer<UUID> release;
+
+    final Shares shares;
 
     /** Memory for the sessions of one client. A test sets less. */
     volatile long clientBytes = Runtime.getRuntime().maxMemory() / 8;
@@ -283,6 +285,7 @@ final class Sessions {
         this.nanoClock = nanoClock;
         this.opening = opening;
         this.release = release;
+        this.shares = new Shares(nanoClock, Instant.now());
     }
 
     /** Opens one; the same operation of the same peer gets the same one again. */
@@ -330,7 +333,7 @@ final class Sessions {
                             operation,
                             ticket,
                             spent,
-                            share(peer.id()),
+                            shares.of(peer.id()),
                             times(peer),
                             opening,
                             nanoClock.getAsLong());
@@ -355,12 +358,29 @@ final class Sessions {
         return spent;
     }
 
-    /** By the id in its certificate: one for each client that was asked for since this process began. */
-    Share share(String peer) {
-        long now = nanoClock.getAsLong();
-        Share share = shares.computeIfAbsent(peer, _ -> new Share(now));
-        share.at(now);
-        return share;
+    /** What each job has used up, of those that have sent something or are ended. */
+    Map<UUID, long[]> saved() {
+        return jobs.values().stream()
+                .filter(job -> job.over || job.barred || job.bytes.get() > 0)
+                .collect(
+                        Collectors.toMap(
+                                job -> job.job,
+                                job ->
+                                        new long[] {
+                                            job.bytes.get(),
+                                            job.frameBytes.get(),
+                                            job.over ? 1 : 0,
+                                            job.barred ? 1 : 0
+                                        }));
+    }
+
+    /** Takes in what was {@link #saved}; before the first session. */
+    void restore(UUID job, long[] saved) {
+        Spent spent = spent(job);
+        spent.bytes.set(saved[0]);
+        spent.frameBytes.set(saved[1]);
+        spent.over = saved[2] != 0;
+        spent.barred = saved[3] != 0;
     }
 
     /** The jobs of all sessions but those of nodes. */

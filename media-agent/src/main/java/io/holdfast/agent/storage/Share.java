@@ -2,19 +2,27 @@ package io.holdfast.agent.storage;
 
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.Payer;
+import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 
 /**
  * What one sender has sent to a store, and how much room it must leave to others for that. A day's bound alone would not do:
- * whoever may take half of the rest each day has all of it within a week. Thread-safe.
+ * whoever may take half of the rest each day has all of it within a week. All that was sent counts, new or not. Thread-safe.
  */
 public final class Share implements Payer {
     /** Frames that everybody may send within a day while there is any room. */
     static final long FEW_FRAMES = 1 << 16;
 
-    private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
+    /** For so long room is kept for the others: it takes nine days to delete a flood, and some to notice it. */
+    static final int DAYS = 14;
 
+    private static final int WEEK = DAYS / 2;
+    private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
     private static final long MOST_MARGIN_BYTES = 2L << 30;
+
+    /** Bytes of today, and of each day before. */
+    private final long[] days = new long[1 + DAYS];
 
     /** Since this process began. */
     private long frames;
@@ -22,20 +30,41 @@ public final class Share implements Payer {
     private long bytes;
     private long day;
     private long dayFrames;
-    private long dayBytes;
+    private long othersDay;
 
-    /** Of a sender that has sent nothing. Times are those of {@link System#nanoTime}. */
+    /** Of a sender that has sent nothing. Times are nanoseconds of any one clock. */
     public Share(long now) {
         this.day = now;
     }
 
+    /** Of one that an earlier process has {@link #saved}, by the same clock. */
+    Share(long now, long[] saved) {
+        this(Math.min(now, saved[0]));
+        System.arraycopy(saved, 1, days, 0, days.length);
+        bytes = sum(0, days.length);
+        at(now);
+    }
+
+    /** When today began, and the bytes of each day. */
+    synchronized long[] saved() {
+        return LongStream.concat(LongStream.of(day), Arrays.stream(days)).toArray();
+    }
+
     /** Begins another day, when one has passed. */
     public synchronized void at(long now) {
-        if (now - day >= DAY_NANOS) {
-            day = now;
+        long passed = (now - day) / DAY_NANOS;
+        if (passed > 0) {
+            int gone = (int) Math.min(passed, days.length);
+            System.arraycopy(days, 0, days, gone, days.length - gone);
+            Arrays.fill(days, 0, gone, 0);
+            day += passed * DAY_NANOS;
             dayFrames = 0;
-            dayBytes = 0;
         }
+    }
+
+    /** Says how many bytes all other clients together send on a usual day. */
+    public synchronized void beside(long usualDayOfOthers) {
+        othersDay = usualDayOfOthers;
     }
 
     @Override
@@ -43,15 +72,50 @@ public final class Share implements Payer {
         frames += more;
         bytes += moreBytes;
         dayFrames += more;
-        dayBytes += moreBytes;
+        days[0] += moreBytes;
+    }
+
+    /** Bytes of the newest days, today among them. */
+    synchronized long within(int newest) {
+        return sum(0, newest);
+    }
+
+    /** Bytes of a day in the quieter of the last two weeks: neither a first backup nor a flood is usual. */
+    synchronized long usualDay() {
+        return Math.min(sum(1, 1 + WEEK), sum(1 + WEEK, 1 + DAYS)) / WEEK;
+    }
+
+    private long sum(int from, int to) {
+        long sum = 0;
+        for (int i = from; i < to; i++) {
+            sum += days[i];
+        }
+        return sum;
     }
 
     /**
-     * As many bytes as it has sent within a day, but no more than a tenth of the disk, so that a large backup is
-     * refused only where little is free; and as many as it has sent at all, but no more than a fiftieth.
+     * The room in which clients that send so much a day go on for {@link #DAYS}, above what they must leave themselves; but no more
+     * than a quarter of the disk.
+     */
+    public static long keptFor(long usualDay, long disk) {
+        return usualDay <= 0 ? 0 : Math.min(DAYS * Math.min(usualDay, disk) + disk / 20, disk / 4);
+    }
+
+    /**
+     * The most of these. As many bytes as it has sent within a day, but no more than a tenth of the disk, so that a large backup is
+     * refused only where little is free. As many as it has sent at all, but no more than a fiftieth. And on a day on which it sends
+     * more than all others usually do: all that it has sent beyond that on any day, but no more than is {@link #keptFor} them.
      */
     public synchronized long leavesBytes(long disk) {
-        return Math.max(Math.min(dayBytes, disk / 10), Math.min(bytes, disk / 50));
+        long beyond = 0;
+        if (days[0] > othersDay) {
+            for (long sent : days) {
+                beyond += Math.max(0, sent - othersDay);
+            }
+        }
+        return Math.max(
+                Math.min(beyond, keptFor(othersDay, disk)),
+                Math.max(Math.min(days[0], disk / 10), Math.min(bytes, disk / 50)));
     }
 
     /** Free bytes that a client must leave on a disk, with a margin of 0 to 1 hundredth more. */
@@ -87,7 +151,7 @@ public final class Share implements Payer {
         Share share = new Share(0);
         share.frames = Long.MAX_VALUE;
         share.dayFrames = Long.MAX_VALUE;
-        share.dayBytes = Long.MAX_VALUE;
+        share.days[0] = Long.MAX_VALUE;
         return share;
     }
 

@@ -383,6 +383,7 @@ public final class StorageClient implements Storage {
                     reply.getRoomBytes(),
                     reply.hasSpareBytes() ? reply.getSpareBytes() : Long.MAX_VALUE,
                     reply.hasSpareFrames() ? reply.getSpareFrames() : Long.MAX_VALUE,
+                    reply.getUsualDayBytes(),
                     new LogPosition(reply.getEndPack(), reply.getEndOffset()));
         } catch (FormatException e) {
             throw new RemoteException.Unknown("The storage's answer is malformed", e);

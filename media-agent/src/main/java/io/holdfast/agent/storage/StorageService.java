@@ -53,6 +53,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
@@ -127,6 +128,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private final Turns reading = new Turns();
     private final BufferPool buffers;
     private final ScheduledExecutorService sweeper;
+    private volatile Runnable save = () -> {};
 
     /**
      * Serves {@code store}, which stays the caller's.
@@ -226,6 +228,21 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         var _ =
                 sweeper.scheduleWithFixedDelay(
                         sessions::expire, periodMillis, periodMillis, TimeUnit.MILLISECONDS);
+        var _ = sweeper.scheduleWithFixedDelay(this::count, 1, 1, TimeUnit.MINUTES);
+    }
+
+    /** Keeps in a file what clients and jobs have sent, and begins with what that says; before it is served. */
+    public void remembersIn(Path file) {
+        SentFile sent = new SentFile(file, sessions);
+        sent.load();
+        sessions.shares.look();
+        save = sent::save;
+    }
+
+    /** Adds up what was sent, and keeps it; a thread of this service does so by itself. */
+    void count() {
+        sessions.shares.look();
+        save.run();
     }
 
     /** Ends all sessions. The store stays open. */
@@ -233,6 +250,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     public void close() {
         sweeper.shutdownNow();
         sessions.closeAll();
+        save.run();
     }
 
     @Override
@@ -257,7 +275,12 @@ public final class StorageService implements BindableService, JobSessions, AutoC
 
     /** What a client has sent to this store. What is fetched for it counts, too. */
     public Share share(UUID client) {
-        return sessions.share(client.toString());
+        return sessions.shares.of(client.toString());
+    }
+
+    /** The same of all clients. */
+    public Shares shares() {
+        return sessions.shares;
     }
 
     /** Open sessions now. */
@@ -466,6 +489,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                                 .setFreeBytes(usage.freeBytes())
                                 .setDiskBytes(usage.diskBytes())
                                 .setRoomBytes(usage.roomBytes())
+                                .setUsualDayBytes(sessions.shares.usualDay())
                                 .setEndPack(end.pack())
                                 .setEndOffset(end.offset())
                                 .build();
@@ -500,7 +524,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                             session,
                             pieces,
                             !ticket.getNamesOnly(),
-                            sessions.share(ticket.getAgent()),
+                            sessions.shares.of(ticket.getAgent()),
                             pooled
                                     ? Optional.of(
                                             new ClientView.InPool(

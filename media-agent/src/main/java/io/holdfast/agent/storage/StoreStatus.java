@@ -15,6 +15,7 @@ import java.util.UUID;
  * @param roomBytes of the free bytes, those that the other site's storage may fill
  * @param spareBytes what each member of a pool has beyond the room that any client must leave; no bound where there is no pool
  * @param spareFrames the same of its index
+ * @param usualDayBytes what its clients send on a usual day; 0 where that is not known
  * @param end of the durable log
  */
 public record StoreStatus(
@@ -27,4 +28,5 @@ public record StoreStatus(
         long roomBytes,
         long spareBytes,
         long spareFrames,
+        long usualDayBytes,
         LogPosition end) {}

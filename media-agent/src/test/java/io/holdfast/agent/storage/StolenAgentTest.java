@@ -40,6 +40,7 @@ import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -193,6 +194,8 @@ class StolenAgentTest extends StorageContract {
         assertAlarm(Alarms.TICKET);
         assertThat(store.holds(TestFrames.id(other.header()))).isFalse();
     }
+
+    private int jobs;
 
     @Test
     void itSendsNoMoreThanItsTicketAllows() throws Exception {
@@ -465,6 +468,95 @@ class StolenAgentTest extends StorageContract {
         putAll(victim, backup(victim), frames);
         store.freeBytes = 120_000;
         putAll(evil, open(backupTicket(3, "evil"), new UUID(8, 3)), frames);
+    }
+
+    /** One job, on a disk of 1 MB that keeps all. @return whether all of its frames of 5 kB were taken */
+    private boolean sends(StorageClient agent, String name, int frames) throws Exception {
+        int job = ++jobs;
+        StorageSession session =
+                agent.openSession(
+                        new UUID(8, job), OUTPUT, Purpose.BACKUP, sign(backupTicket(job, name)));
+        try {
+            for (int i = 0; i < frames; i++) {
+                byte[] frame = TestFrames.data(1_000 * job + i, 5_000);
+                putAll(agent, session, List.of(frame));
+                store.freeBytes -= frame.length;
+            }
+            return true;
+        } catch (RemoteException.Refused e) {
+            assertThat(e).hasMessageContaining("No space left");
+            return false;
+        } finally {
+            agent.closeSession(session);
+        }
+    }
+
+    private void aDayPasses() {
+        nanos.addAndGet(Duration.ofDays(1).toNanos());
+        service.count();
+    }
+
+    /** He floods for two days before somebody revokes him; then it is nine days until his flood can be deleted. */
+    @Test
+    @Tag("slow")
+    void othersGoOnUntilHisFloodIsDeleted() throws Exception {
+        StorageClient victim = agent();
+        StorageClient evil = evil();
+        store.freeBytes = 560_000;
+        for (int day = 0; day < 15; day++) {
+            assertThat(sends(victim, "c1", 2)).isTrue();
+            aDayPasses();
+        }
+        for (int day = 0; day < 2 + 9; day++) {
+            if (day < 2) {
+                assertThat(sends(evil, "evil", 200)).isFalse();
+            }
+            assertThat(sends(victim, "c1", 2)).as("day " + day).isTrue();
+            aDayPasses();
+        }
+    }
+
+    @Test
+    void whileItsJobIsOpenTheStoreNamesItAndARestartForgetsNothing() throws Exception {
+        Path sent = folder.resolve("sent");
+        service.remembersIn(sent);
+        StorageSession session = open(backupTicket(1, "evil").setMaxBytes(150_000));
+        byte[] frame = TestFrames.data(1, 100_000);
+        putAll(evil(), session, List.of(frame));
+        service.end(List.of(new UUID(8, 2)));
+        assertThat(service.shares().refuses(store.freeBytes, 1_000_000)).isFalse();
+        store.freeBytes = 90_000;
+        refused(
+                () -> putAll(evil(), session, List.of(TestFrames.data(2, 1))),
+                ErrorDetail.Code.FULL);
+        assertThat(service.shares().refuses(store.freeBytes, 1_000_000)).isTrue();
+        List<Shares.Sender> most = service.shares().most();
+        assertThat(most).extracting(Shares.Sender::client).containsExactly("evil");
+        assertThat(service.shares().refuses(200_000, 1_000_000)).isFalse();
+
+        stop();
+        open.clear();
+        Files.delete(guard.file());
+        start();
+        service.remembersIn(sent);
+
+        assertThat(service.shares().most()).isEqualTo(most);
+        StorageSession again = open(backupTicket(1, "evil").setMaxBytes(150_000));
+        refused(() -> putAll(evil(), again, List.of(frame)), ErrorDetail.Code.REFUSED);
+        assertThat(
+                        refused(
+                                () -> open(backupTicket(2, "evil"), new UUID(8, 2)),
+                                ErrorDetail.Code.REFUSED))
+                .hasMessageContaining("is over");
+        assertThat(service.end(List.of(new UUID(8, 1))).getFirst()).isGreaterThan(100_000);
+    }
+
+    @Test
+    void aDamagedCountStopsNoBackup() throws Exception {
+        for (String damage : List.of("client evil 1 2", "job 7 1", "client evil x", "\u0000")) {
+            service.remembersIn(Files.writeString(folder.resolve("sent"), damage));
+        }
+        putAll(evil(), open(backupTicket(1, "evil")), List.of(TestFrames.data(1, 1_000)));
     }
 
     /** What it stores goes to the other site, too, whose disk may be smaller. */
