@@ -3,6 +3,7 @@ package io.holdfast.node.stores;
 import io.grpc.ManagedChannel;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.storage.PoolClient;
+import io.holdfast.agent.storage.Shares;
 import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.tls.GrpcTls;
@@ -41,6 +42,7 @@ import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -70,6 +72,9 @@ public final class Shipping implements AutoCloseable {
     private static final Duration LOOK = Duration.ofMillis(250);
     private static final Duration CALM = Duration.ofSeconds(30);
 
+    /** So long after a revocation its client's flood is reckoned with. */
+    private static final Duration LATELY = Duration.ofDays(30);
+
     private final Site site;
     private final Optional<ChunkStore> store;
     private final Optional<Endpoint> own;
@@ -89,6 +94,7 @@ public final class Shipping implements AutoCloseable {
     private volatile Mender.@Nullable Other source;
     private volatile Runnable alongside = () -> {};
     private volatile Mapped mapped = new Mapped(ClusterState.empty(), Optional.empty());
+    private volatile Optional<Shares> shares = Optional.empty();
     private volatile boolean closed;
     private final List<ManagedChannel> channels = new ArrayList<>();
 
@@ -125,6 +131,11 @@ public final class Shipping implements AutoCloseable {
         this.folder = folder;
         this.options = ShipOptions.DEFAULT.sessionsWithin(grace.dividedBy(4));
         this.clock = clock;
+    }
+
+    /** Says what clients send to this node's store; before the start. */
+    public void serves(Shares clients) {
+        shares = Optional.of(clients);
     }
 
     public void start(SiteController controller) {
@@ -215,6 +226,8 @@ public final class Shipping implements AutoCloseable {
         made.expect(() -> unprotected(log.state(), to.storage(), site.peer()));
         made.owes(() -> claims(log.state(), site.peer()));
         made.skip(this::hasExpiredThere);
+        shares.ifPresent(sent ->
+                made.serves(sent, () -> !revokedLately(log.state(), clock.instant()).isEmpty()));
         return made;
     }
 
@@ -286,6 +299,15 @@ public final class Shipping implements AutoCloseable {
                                 .isPresent())
                 .flatMap(job -> job.pieceHeader().stream())
                 .toList();
+    }
+
+    /** The ids of clients whose flood may still be in a store, or in what it has counted. */
+    public static Set<String> revokedLately(ClusterState state, Instant now) {
+        return new Awaited(state)
+                .revokedUntil().entrySet().stream()
+                        .filter(until -> until.getValue() > now.minus(LATELY).getEpochSecond())
+                        .map(until -> until.getKey().toString())
+                        .collect(Collectors.toSet());
     }
 
     /** A site is owed the whole backups that it keeps and that are waited for; those of a revoked client last. */

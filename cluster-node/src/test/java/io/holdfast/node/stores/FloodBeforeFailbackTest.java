@@ -6,6 +6,7 @@ import io.grpc.ManagedChannel;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.storage.Share;
+import io.holdfast.agent.storage.Shares;
 import io.holdfast.agent.storage.StorageLimits;
 import io.holdfast.agent.storage.StorageService;
 import io.holdfast.agent.tls.GrpcServerHost;
@@ -177,6 +178,10 @@ class FloodBeforeFailbackTest {
         shipper.peerIsAt(site);
         shipper.expect(() -> Shipping.unprotected(cluster.state(), storage, site));
         shipper.owes(() -> Shipping.claims(cluster.state(), site));
+        Instant now = Instant.ofEpochSecond(cluster.now() / 1_000_000);
+        shipper.serves(
+                new Shares(System::nanoTime, now),
+                () -> !Shipping.revokedLately(cluster.state(), now).isEmpty());
         return shipper.start();
     }
 
@@ -296,6 +301,22 @@ class FloodBeforeFailbackTest {
                         StoreCare.sentences(scrub.report()),
                         dr.usage().freeBytes())
                 .isTrue();
+    }
+
+    /** The new store has room for all, and the line would be his for days. */
+    @Test
+    void aFloodThatFitsComesLastOnceHeIsRevoked() throws Exception {
+        backUp(TestCluster.CRIT, 1, 1_800, other);
+        cluster.markProtected(backUp(TestCluster.NONCRIT, 2, 5, other));
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
+        MemoryChunkStore dr = new MemoryChunkStore(UUID.randomUUID());
+        shipTo(dr, cluster.lookup().at(HOME, Site.DR).orElseThrow(), Site.DR);
+
+        within(40, () -> dr.inventory().size() == other.inventory().size());
+        assertThat(dr.inventory()).hasSameSizeAs(other.inventory());
+        assertThat(dr.inventory().subList(0, 7))
+                .extracting(ChunkStore.Tailed::id)
+                .contains(rows.getLast().header());
     }
 
     /** He is not revoked, and his flood was protected at the store that has died. */

@@ -51,6 +51,9 @@ final class FrameSender implements Overtaker.Line {
         /** Whether a piece is not to be committed there. */
         boolean skips(ChunkId piece);
 
+        /** Whether so long a rest of the log may be a revoked client's flood. */
+        boolean mayBeAFlood(long bytes);
+
         /** Notes that the peer has answered. */
         void heard();
     }
@@ -157,10 +160,11 @@ final class FrameSender implements Overtaker.Line {
         return true;
     }
 
-    /** Where the rest of the log does not fit at the peer, complete backups get the room first. @return whether one had a turn */
+    /** Where the rest of the log does not fit at the peer, or may be a revoked client's flood, complete backups go first. @return whether one had a turn */
     private boolean yieldsToPieces() throws IOException {
         askForRoom();
-        if (room.isShortOf(local.stretch(next, local.durableEnd()).bytes())) {
+        long rest = local.stretch(next, local.durableEnd()).bytes();
+        if (room.isShortOf(rest) || connection.mayBeAFlood(rest)) {
             return overtaker.goesFirst(next, this);
         }
         overtaker.fits();

@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * the log's order, which names it.
  *
  * <p>While the rest of the log does not fit at the peer, all pieces in it take part ({@link Owed}), and the log waits for them: what it
- * sends first may be one client's flood, and the peer may never get that room back.
+ * sends first may be one client's flood, and the peer may never get that room back. So it is with any long backlog after a client was
+ * revoked. Such a client's pieces come last, and take no more room than the log's order may.
  *
  * <p>Outlives the connections of its {@link Shipper}; only that thread comes here. Memory: a few bits for each frame
  * that waits, or that was sent since the backlog began.
@@ -97,6 +98,9 @@ final class Overtaker {
 
         long usedNanos;
         boolean over;
+
+        /** Whether it has room only where the log's order has. */
+        boolean isLast;
 
         /** Until the next look: its client has no room at the peer or a slow commit, or other members have to send the rest. */
         boolean waits;
@@ -307,7 +311,8 @@ final class Overtaker {
     /** False when the piece's client has no room for it. */
     private boolean send(Piece piece, ChunkId id, Line line) throws IOException {
         byte[] frame = local.read(id);
-        piece.waits = !line.takeRoom(Objects.requireNonNull(piece.client), frame.length);
+        UUID payer = piece.isLast ? PeerRoom.LOG : Objects.requireNonNull(piece.client);
+        piece.waits = !line.takeRoom(payer, frame.length);
         piece.lacksRoom = piece.waits;
         if (!piece.waits) {
             line.put(frame);

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The pieces in the rest of the log that the peer lacks, of each client the oldest first. A new store lacks also those that are long
  * protected, and that the record has forgotten; so they are found in the log itself. For the {@link Overtaker}, while that rest does
- * not fit at the peer. Takes a number for each piece; for one thread.
+ * not fit at the peer, or may be a flood. Takes a number for each piece; for one thread.
  */
 final class Owed {
     private static final int PAGE = 1_024;
@@ -91,6 +91,7 @@ final class Owed {
         for (Map.Entry<UUID, Queue> client : clients.entrySet()) {
             Overtaker.Piece piece = current(client.getKey(), client.getValue());
             if (piece != null && !piece.waits && client.getValue().claim == claim) {
+                piece.isLast = claim == Shipper.Claim.LAST;
                 ready.add(piece);
             }
         }

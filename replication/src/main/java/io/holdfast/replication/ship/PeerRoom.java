@@ -1,8 +1,10 @@
 package io.holdfast.replication.ship;
 
 import io.holdfast.agent.storage.Share;
+import io.holdfast.agent.storage.Shares;
 import io.holdfast.agent.storage.StoreStatus;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -12,14 +14,15 @@ import java.util.function.LongSupplier;
 /**
  * Shares out the last room on the peer's disk, as a storage does among its agents. That disk may be the smaller one, and one
  * client could fill it long before its own storage refuses it. The log's order knows no clients, so it has one {@link Share}, and
- * stops early. In the rest, complete backups go on ({@link Overtaker}), each client with a share of its own.
+ * stops early: a backlog leaves as much as it is long, up to the room that all clients need until a flood can be deleted, however long it
+ * waits. In the rest, complete backups go on ({@link Overtaker}), each client with a share of its own.
  *
  * <p>A pool at the active site gets only what its fullest member can spare. A client there may send one member's chunks to
  * another; they come here, and would go back to their owner at nobody's cost, into the room that is kept for the other clients.
  *
  * <p>No agent is refused for the peer's sake: it would learn what others store, and could have them refused.
  *
- * <p>Only the shipper's thread comes here, but for {@link #complaint} and {@link #sparesWhile}.
+ * <p>Only the shipper's thread comes here, but for {@link #complaint}, {@link #keepsFor} and {@link #sparesWhile}.
  */
 final class PeerRoom {
     /** Stands for the log's order, where a client is asked for. */
@@ -37,6 +40,13 @@ final class PeerRoom {
     private long spareBytes;
     private long spareFrames;
     private long diskBytes;
+    private long usualThere;
+
+    /** Bytes that the log's order has sent since the peer had all of it, and that it has still to offer. */
+    private long logSent;
+
+    private long logRest;
+    private volatile Shares clients = new Shares(System::nanoTime, Instant.EPOCH);
     private volatile boolean logWaits;
     private volatile BooleanSupplier isPeerActive = () -> false;
 
@@ -49,6 +59,11 @@ final class PeerRoom {
     /** Says when the peer's site takes backups. */
     void sparesWhile(BooleanSupplier peerIsActive) {
         isPeerActive = peerIsActive;
+    }
+
+    /** Says what clients send to this store; the peer tells what they send there. */
+    void keepsFor(Shares own) {
+        clients = own;
     }
 
     /** Whether the peer must be asked before {@link #take}. */
@@ -64,6 +79,7 @@ final class PeerRoom {
         spareBytes = peer.spareBytes();
         spareFrames = peer.spareFrames();
         diskBytes = peer.diskBytes();
+        usualThere = peer.usualDayBytes();
     }
 
     /** Counts a frame that is about to be sent for a client or the {@link #LOG}; false when it must wait. */
@@ -71,8 +87,13 @@ final class PeerRoom {
         long now = nanos.getAsLong();
         Share share = shares.computeIfAbsent(sender, _ -> new Share(now));
         share.at(now);
+        boolean isLog = sender.equals(LOG);
+        if (!isLog) {
+            share.beside(Math.max(usualThere, clients.usualDayWithout(sender.toString())));
+        }
+        long leaves = Math.max(share.leavesBytes(diskBytes), isLog ? logLeaves() : 0);
         // An older program does not tell its disk.
-        boolean fits = diskBytes == 0 || roomBytes - bytes >= share.leavesBytes(diskBytes);
+        boolean fits = diskBytes == 0 || roomBytes - bytes >= leaves;
         fits &= spareBytes >= bytes && spareFrames > 0 || !isPeerActive.getAsBoolean();
         if (fits) {
             share.sent(1, bytes);
@@ -80,22 +101,32 @@ final class PeerRoom {
             spareBytes -= bytes;
             spareFrames--;
         }
-        if (sender.equals(LOG)) {
+        if (isLog) {
             logWaits = !fits;
+            logSent += fits ? bytes : 0;
+            logRest = Math.max(0, logRest - (fits ? bytes : 0));
         }
         return fits;
     }
 
-    /** Whether the log's order would have to wait before it has sent so much. */
+    private long logLeaves() {
+        long kept = Share.keptFor(Math.max(usualThere, clients.usualDay()), diskBytes);
+        return Math.min(logSent + logRest, Math.max(diskBytes / 10, kept));
+    }
+
+    /** Notes how long the rest of the log is. @return whether the log's order would have to wait before it has sent that */
     boolean isShortOf(long bytes) {
+        logRest = bytes;
         Share log = shares.get(LOG);
-        long leaves = (log == null ? 0 : log.leavesBytes(diskBytes)) + bytes;
-        return logWaits || diskBytes > 0 && roomBytes - bytes < Math.min(leaves, diskBytes / 10);
+        long leaves = Math.max(logLeaves(), log == null ? 0 : log.leavesBytes(diskBytes));
+        return logWaits || diskBytes > 0 && roomBytes - bytes < leaves;
     }
 
     /** Notes that the peer has all of the log. */
     void level() {
         logWaits = false;
+        logSent = 0;
+        logRest = 0;
     }
 
     /** Why the log's order waits, for people; empty while it does not. */

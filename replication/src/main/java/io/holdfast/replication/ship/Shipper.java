@@ -3,6 +3,7 @@ package io.holdfast.replication.ship;
 import io.grpc.Channel;
 import io.grpc.Context;
 import io.holdfast.agent.storage.PoolClient;
+import io.holdfast.agent.storage.Shares;
 import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -63,6 +65,9 @@ public final class Shipper implements AutoCloseable {
     private static final long GATHER_BYTES = 2 << 20;
     private static final int RETRY_GROWTH = 60;
 
+    /** A backlog is long from so many times what may be in flight: a gigabyte. */
+    private static final int LONG_BACKLOG = 32;
+
     /** The log waits for a commit at a pool for this part of the time after which a piece is tried again. */
     private static final int COMMITS_A_LOOK = 5;
 
@@ -89,6 +94,7 @@ public final class Shipper implements AutoCloseable {
     private volatile Supplier<List<ChunkId>> expected = List::of;
     private volatile Supplier<Function<PieceHeader, Claim>> claims = () -> _ -> Claim.NONE;
     private volatile Predicate<ChunkId> skipped = _ -> false;
+    private volatile BooleanSupplier revokedLately = () -> false;
 
     /** The clock by which the log takes turns with other work. A test sets one that counts steps. */
     volatile LongSupplier turns = System::nanoTime;
@@ -217,6 +223,12 @@ public final class Shipper implements AutoCloseable {
     /** Says which of all pieces go ahead of a log that does not fit at the peer. Asked anew at each look, in the shipper's thread. */
     public void owes(Supplier<Function<PieceHeader, Claim>> pieces) {
         claims = pieces;
+    }
+
+    /** Says what clients send to this store, and when one was revoked lately: then pieces go ahead of any long backlog. */
+    public void serves(Shares clients, BooleanSupplier oneWasRevoked) {
+        room.keepsFor(clients);
+        revokedLately = oneWasRevoked;
     }
 
     /** Says which PIECE frames are not offered: the other members of a pool would not send their parts of them. */
@@ -538,6 +550,11 @@ public final class Shipper implements AutoCloseable {
         @Override
         public boolean skips(ChunkId piece) {
             return skipped.test(piece);
+        }
+
+        @Override
+        public boolean mayBeAFlood(long bytes) {
+            return bytes > LONG_BACKLOG * options.inFlightBytes() && revokedLately.getAsBoolean();
         }
 
         @Override
