@@ -13,6 +13,7 @@ import io.holdfast.node.api.RetentionView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.init.ClientSecrets;
+import io.holdfast.node.view.RoomNeeds;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Ending;
 import io.holdfast.replication.state.JobRecord;
@@ -156,7 +157,7 @@ final class Shown {
         }
         return Optional.of(
                 need.subject().matches("replication|(site|node) .*")
-                        ? need
+                        ? RoomNeeds.withoutClients(need)
                         : new Need(
                                 need.kind(),
                                 need.subject(),

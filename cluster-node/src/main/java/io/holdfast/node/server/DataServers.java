@@ -4,6 +4,7 @@ import io.holdfast.agent.Alarms;
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.storage.CollectorService;
+import io.holdfast.agent.storage.Shares;
 import io.holdfast.agent.storage.StorageLimits;
 import io.holdfast.agent.storage.StorageService;
 import io.holdfast.agent.tls.GrpcServerHost;
@@ -119,7 +120,8 @@ final class DataServers {
                 rehearsals.isUnderWay() ? Set.of("a rehearsal") : Set.of());
     }
 
-    void serveStorage(
+    /** @return what its clients send */
+    Shares serveStorage(
             FolderChunkStore store,
             Verifier verifier,
             PoolMember member,
@@ -140,6 +142,7 @@ final class DataServers {
                                 StorageLimits.DEFAULT.sessionIdle(
                                         config.collection().sessionIdle()),
                                 alarms));
+        service.remembersIn(config.data().resolve("sent"));
         member.serves(service);
         CollectorService collector =
                 own(
@@ -165,6 +168,7 @@ final class DataServers {
                                         new ContextCheck(cluster, guard, alarms)),
                                 PoolService.ROLES)
                         .start());
+        return service.shares();
     }
 
     /**

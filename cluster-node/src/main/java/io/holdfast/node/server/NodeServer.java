@@ -317,7 +317,7 @@ final class NodeServer implements AutoCloseable {
                         clock);
         AlertService alerts = new AlertService(config, tls.key(), log, watch, clock);
         Supplier<MachineReport> machine =
-                () -> machine(clock.instant(), disks, folder, alerts, certificatesRef.get());
+                () -> machine(clock.instant(), disks, storage, alerts, certificatesRef.get());
         NodeSiteHandler handler =
                 new NodeSiteHandler(
                         raft,
@@ -630,7 +630,7 @@ final class NodeServer implements AutoCloseable {
     private static MachineReport machine(
             Instant now,
             DiskWatch disks,
-            Optional<FolderChunkStore> store,
+            StorageParts storage,
             AlertService alerts,
             @Nullable Certificates certificates) {
         return new MachineReport(
@@ -638,7 +638,8 @@ final class NodeServer implements AutoCloseable {
                 disks.look(),
                 certificates == null ? List.of() : certificates.ending(),
                 alerts.mute(),
-                store.flatMap(FolderChunkStore::bucket).map(DataServers::bucket));
+                storage.folder().flatMap(FolderChunkStore::bucket).map(DataServers::bucket),
+                storage.intake(disks));
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.holdfast.node.server;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.storage.CollectorService;
+import io.holdfast.agent.storage.Shares;
 import io.holdfast.agent.tls.RevocationList;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.chunk.folder.FolderChunkStore;
@@ -14,11 +15,13 @@ import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.Tempo;
+import io.holdfast.node.stores.DiskWatch;
 import io.holdfast.node.stores.PoolMember;
 import io.holdfast.node.stores.Shipping;
 import io.holdfast.node.stores.StoreCare;
 import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.replication.raft.RaftHost;
+import io.holdfast.replication.site.MachineReport;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
@@ -46,6 +49,7 @@ final class StorageParts {
     private Optional<FolderChunkStore> folder = Optional.empty();
     private Optional<TlsMaterial> tls = Optional.empty();
     private Optional<StoreCare> care = Optional.empty();
+    private Optional<Shares> shares = Optional.empty();
     private Supplier<List<Fact>> copying = List::of;
     private Consumer<Tempo> begin = _ -> {};
 
@@ -132,15 +136,30 @@ final class StorageParts {
                                 config.data().resolve("ship"),
                                 clock));
         care = Optional.of(own);
-        data.serveStorage(
-                folder.get(),
-                own.verifier(),
-                pooled,
-                identity,
-                guard,
-                identity.identity().cluster(),
-                alarms,
-                here);
+        Shares clients =
+                data.serveStorage(
+                        folder.get(),
+                        own.verifier(),
+                        pooled,
+                        identity,
+                        guard,
+                        identity.identity().cluster(),
+                        alarms,
+                        here);
+        clients.without(() -> Shipping.revokedLately(log.state(), clock.instant())::contains);
+        shipping.serves(clients);
+        shares = Optional.of(clients);
+    }
+
+    /** What the node tells others of its store's clients. Asks the store nothing: that may be waiting for its disk. */
+    Optional<MachineReport.Intake> intake(DiskWatch disks) {
+        return shares.flatMap(clients ->
+                disks.diskOf(config.data().resolve("store"))
+                        .map(disk ->
+                                new MachineReport.Intake(
+                                        disk.folder(),
+                                        clients.refuses(disk.freeBytes(), disk.totalBytes()),
+                                        clients.most())));
     }
 
     /** Begins what runs by itself. */

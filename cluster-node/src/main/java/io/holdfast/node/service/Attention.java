@@ -13,11 +13,11 @@ import io.holdfast.node.record.RecordView;
 import io.holdfast.node.site.PeerWatch;
 import io.holdfast.node.site.SiteController;
 import io.holdfast.node.stores.Shipping;
-import io.holdfast.node.view.BucketNeeds;
 import io.holdfast.node.view.ClientFacts;
 import io.holdfast.node.view.GroupNeeds;
 import io.holdfast.node.view.Needs;
 import io.holdfast.node.view.Needs.Fact;
+import io.holdfast.node.view.RoomNeeds;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.site.MachineReport;
 import io.holdfast.replication.site.SiteDescription;
@@ -217,7 +217,11 @@ public final class Attention {
                 .anyMatch(SiteRole.ACTIVE.name()::equals);
     }
 
-    private static Fact bucket(NodeAddress node, MachineReport report, ClusterState state) {
+    private static Fact bucket(
+            NodeAddress node,
+            MachineReport report,
+            ClusterState state,
+            List<RoomNeeds.Heavy> senders) {
         return new Fact.Bucket(
                 node.id(),
                 report.bucket(),
@@ -225,7 +229,14 @@ public final class Attention {
                         .filter(device -> device.storage().host().equals(node.host()))
                         .filter(_ -> node.roles().contains(NodeConfig.STORAGE))
                         .toList(),
-                report.bucket().flatMap(bucket -> BucketNeeds.heaviest(state, bucket)));
+                senders);
+    }
+
+    /** Also by what a node said before it fell silent. */
+    private List<RoomNeeds.Heavy> senders(MachineReport own, ClusterState state) {
+        List<MachineReport> all = new ArrayList<>(List.of(own));
+        watch.all().forEach(seen -> seen.description().ifPresent(said -> all.add(said.machine())));
+        return RoomNeeds.senders(state, all, Shipping.revokedLately(state, clock.instant()));
     }
 
     /** Every node's disks, clock and certificates, and whether it is there. */
@@ -233,9 +244,9 @@ public final class Attention {
         MachineReport own = machine.get();
         Map<String, Long> ahead = new TreeMap<>(Map.of(self, 0L));
         Map<String, MachineReport.Ending> certificates = new TreeMap<>();
-        List<Fact> disks = new ArrayList<>();
-        own.disks().forEach(d -> disks.add(new Fact.Disk(self, d)));
-        mbr.get().node(self).ifPresent(node -> facts.add(bucket(node, own, state)));
+        List<RoomNeeds.Heavy> senders = senders(own, state);
+        List<Fact> disks = new ArrayList<>(RoomNeeds.disks(self, own, senders));
+        mbr.get().node(self).ifPresent(node -> facts.add(bucket(node, own, state, senders)));
         own.mute().forEach(m -> facts.add(new Fact.Mute(self, m)));
         own.certificates().forEach(c -> certificates.put(c.name(), c));
         for (PeerWatch.Seen seen : watch.all()) {
@@ -249,8 +260,8 @@ public final class Attention {
             }
             MachineReport theirs =
                     seen.description().map(SiteDescription::machine).orElse(MachineReport.NONE);
-            theirs.disks().forEach(d -> disks.add(new Fact.Disk(node, d)));
-            facts.add(bucket(seen.node(), theirs, state));
+            disks.addAll(RoomNeeds.disks(node, theirs, senders));
+            facts.add(bucket(seen.node(), theirs, state, senders));
             theirs.mute().forEach(m -> facts.add(new Fact.Mute(node, m)));
             theirs.certificates().forEach(c -> certificates.putIfAbsent(c.name(), c));
             if (theirs.clockMicros() != 0) {

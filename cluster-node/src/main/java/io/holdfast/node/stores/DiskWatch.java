@@ -12,11 +12,11 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
 
 /**
  * How full the disks below a node's folders are, and when they will be. It remembers one look of each hour of a week,
@@ -33,6 +33,10 @@ public final class DiskWatch {
     private static final Duration FRESH = Duration.ofSeconds(2);
 
     private final Map<Path, Deque<Look>> folders = new LinkedHashMap<>();
+
+    /** For each folder, the first one that is on the same disk. */
+    private final Map<Path, Path> named = new HashMap<>();
+
     private final InstantSource clock;
     private long looked;
     private List<Disk> newest = List.of();
@@ -53,11 +57,13 @@ public final class DiskWatch {
             return newest;
         }
         List<Disk> disks = new ArrayList<>();
-        Set<FileStore> seen = new HashSet<>();
+        Map<FileStore, Path> seen = new HashMap<>();
         folders.forEach((folder, looks) -> {
             try {
                 FileStore store = Files.getFileStore(folder);
-                if (seen.add(store)) {
+                Path first = seen.computeIfAbsent(store, _ -> folder);
+                named.put(folder, first);
+                if (first.equals(folder)) {
                     long free = store.getUsableSpace();
                     Look look = new Look(now, free);
                     Look last = looks.peekLast();
@@ -77,6 +83,13 @@ public final class DiskWatch {
         looked = now;
         newest = List.copyOf(disks);
         return newest;
+    }
+
+    /** That one of a {@link #look} which one of the folders is on. */
+    public synchronized Optional<Disk> diskOf(Path folder) {
+        return look().stream()
+                .filter(disk -> disk.folder().equals(named.getOrDefault(folder, folder).toString()))
+                .findFirst();
     }
 
     /** When a disk is full if it goes on like that; 0 when nobody can tell, or never. */

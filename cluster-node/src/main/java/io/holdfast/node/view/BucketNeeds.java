@@ -4,15 +4,10 @@ import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.replication.site.MachineReport;
-import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.DeviceResource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.stream.Collectors;
 
 /** The rules of {@link Needs} for a store and its bucket. Pure. */
 public final class BucketNeeds {
@@ -20,25 +15,6 @@ public final class BucketNeeds {
     private static final Duration SLOW = Duration.ofHours(6);
 
     private BucketNeeds() {}
-
-    /** The client whose backups have stored most since a bucket's oldest pack waits, if that is half of what waits. */
-    public static Optional<String> heaviest(ClusterState state, MachineReport.Bucket bucket) {
-        if (bucket.sinceMicros() == 0) {
-            return Optional.empty();
-        }
-        return state.jobs().stream()
-                .filter(job ->
-                        job.kind().equals("backup") && job.endedMicros() >= bucket.sinceMicros())
-                .collect(
-                        Collectors.groupingBy(
-                                JobRecord::client,
-                                Collectors.summingDouble(job -> job.totals().bytesStored())))
-                .entrySet()
-                .stream()
-                .max(Map.Entry.comparingByValue())
-                .filter(most -> most.getValue() * 2 >= bucket.waitingBytes())
-                .map(most -> Views.clientName(state, most.getKey()));
-    }
 
     static List<Need> of(Fact.Bucket f, long nowMicros) {
         List<Need> needs = new ArrayList<>();
@@ -81,12 +57,7 @@ public final class BucketNeeds {
                                 f.node(),
                                 Needs.time(bucket.sinceMicros()),
                                 Sizes.of(bucket.waitingBytes()),
-                                f.heaviest()
-                                        .map(client ->
-                                                ". Client "
-                                                        + client
-                                                        + " has written most since; a quota bounds that")
-                                        .orElse("")),
+                                RoomNeeds.whoHasSent(f.senders(), bucket.waitingBytes() / 2)),
                 "holdfast jobs");
     }
 

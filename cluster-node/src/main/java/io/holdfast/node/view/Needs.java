@@ -206,15 +206,20 @@ public final class Needs {
          */
         record Silent(String node, Site site, long heardMicros) implements Fact {}
 
-        /** A disk below a node's folders. */
-        record Disk(String node, MachineReport.Disk disk) implements Fact {}
+        /** A disk below a node's folders; of a store's, also whether that refuses a client, and who has sent most to any store. */
+        record Disk(
+                String node,
+                MachineReport.Disk disk,
+                boolean refuses,
+                List<RoomNeeds.Heavy> senders)
+                implements Fact {}
 
-        /** The bucket of a node's store, if it has one, the devices that the store serves, and the client that has written most of what waits. */
+        /** The bucket of a node's store, if it has one, the devices that the store serves, and who has sent most to any store. */
         record Bucket(
                 String node,
                 Optional<MachineReport.Bucket> bucket,
                 List<DeviceResource> devices,
-                Optional<String> heaviest)
+                List<RoomNeeds.Heavy> senders)
                 implements Fact {}
 
         /** Chunks in the index of a node's store, and how many more clients may add before its memory is full. */
@@ -388,7 +393,7 @@ public final class Needs {
                 case Fact.Stranded f -> needs.add(ClientNeeds.stranded(f));
                 case Fact.Empty f -> needs.add(ClientNeeds.empty(f));
                 case Fact.AfterFailed f -> needs.add(ClientNeeds.afterFailed(f));
-                case Fact.Disk f -> disk(f, nowMicros).ifPresent(needs::add);
+                case Fact.Disk f -> RoomNeeds.disk(f, nowMicros).ifPresent(needs::add);
                 case Fact.Mute f -> needs.add(mute(f));
                 case Fact.Bucket f -> needs.addAll(BucketNeeds.of(f, nowMicros));
                 case Fact.Index f -> index(f).ifPresent(needs::add);
@@ -569,37 +574,6 @@ public final class Needs {
                 "storage " + store,
                 "Storage " + store + " cannot delete what has expired: " + f.why(),
                 "holdfast gc status");
-    }
-
-    private static Optional<Need> disk(Fact.Disk f, long nowMicros) {
-        MachineReport.Disk disk = f.disk();
-        // Two gigabytes, but of a small disk a tenth, and of a large one a hundredth.
-        long low =
-                Math.max(disk.totalBytes() / 100, Math.min(2_000_000_000L, disk.totalBytes() / 10));
-        // A fifth more: the store refuses clients before that is reached.
-        boolean isLow = disk.freeBytes() < low + low / 5;
-        boolean fills = disk.fullMicros() != 0 && disk.fullMicros() - nowMicros < micros(FULL);
-        if (!isLow && !fills) {
-            return Optional.empty();
-        }
-        return Optional.of(
-                new Need(
-                        "disk",
-                        "node " + f.node(),
-                        "The disk of node "
-                                + f.node()
-                                + " below "
-                                + disk.folder()
-                                + " has "
-                                + Sizes.of(disk.freeBytes())
-                                + " of "
-                                + Sizes.of(disk.totalBytes())
-                                + " free"
-                                + (fills
-                                        ? "; as it went on in the last days, it is full at "
-                                                + time(disk.fullMicros())
-                                        : ""),
-                        "holdfast gc --dry-run"));
     }
 
     private static Need mute(Fact.Mute f) {

@@ -2,6 +2,7 @@ package io.holdfast.node.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.agent.storage.Shares;
 import io.holdfast.node.api.MethodApi.Check;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.StatusView.Need;
@@ -20,6 +21,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -51,7 +53,7 @@ class NeedsTest {
                 "l1",
                 Optional.of(new MachineReport.Bucket("s3://backups/l1", trouble, at(since), 5_000)),
                 List.of(devices),
-                Optional.of("crit"));
+                List.of(new RoomNeeds.Heavy("crit", 4_000, 3_000, false)));
     }
 
     @Test
@@ -65,20 +67,49 @@ class NeedsTest {
     @Test
     void aBucketThatIsHoursBehindAndWhoHasWrittenThat() {
         assertThat(need(bucket("", "2026-03-04T06:00:00Z")).line())
-                .contains("since 2026-03-04T06:00:00Z", "Client crit has written");
-        TestCluster cluster = TestCluster.create();
-        cluster.complete(cluster.backup(TestCluster.NONCRIT, 1));
-        cluster.complete(cluster.backup(TestCluster.NONCRIT, 2));
-        long since = cluster.now() + 1;
-        cluster.complete(cluster.backup(TestCluster.CRIT, 3));
-        assertThat(
-                        BucketNeeds.heaviest(
-                                cluster.state(), new MachineReport.Bucket("", "", since, 400)))
-                .contains("crit");
-        assertThat(
-                        BucketNeeds.heaviest(
-                                cluster.state(), new MachineReport.Bucket("", "", since, 4_000)))
-                .isEmpty();
+                .contains("since 2026-03-04T06:00:00Z", "client crit 4.0 kB (3.0 kB within two");
+    }
+
+    /** The record has no word of it while his job stays open, and the store of DR never hears of him. */
+    @Test
+    void aFloodIsNamedAtBothSitesByWhatTheStoresHaveCounted() {
+        String thief = TestCluster.NONCRIT.toString();
+        MachineReport local =
+                node(
+                        true,
+                        new Shares.Sender(thief, 600_000, 500_000),
+                        new Shares.Sender(TestCluster.CRIT.toString(), 900, 0),
+                        new Shares.Sender("no id", 1, 1));
+        MachineReport dr = node(false);
+        List<RoomNeeds.Heavy> senders =
+                RoomNeeds.senders(TestCluster.create().state(), List.of(dr, local), Set.of(thief));
+        String named =
+                "client noncrit 600.0 kB (500.0 kB within two days; it was revoked). A quota";
+
+        assertThat(needs(RoomNeeds.disks("l1", local, senders).toArray(Fact[]::new)))
+                .extracting(Need::what)
+                .satisfiesExactly(
+                        log -> assertThat(log).doesNotContain("client"),
+                        store -> assertThat(store).contains("has refused a backup", named));
+        Need atDr = need(RoomNeeds.disks("d1", dr, senders).getLast());
+        assertThat(atDr.what()).contains(named);
+        assertThat(RoomNeeds.withoutClients(atDr).what()).endsWith("1.0 MB free");
+        var slow = new MachineReport.Bucket("s3://b", "", at("2026-03-04T06:00:00Z"), 500_000);
+        assertThat(need(new Fact.Bucket("d1", Optional.of(slow), List.of(), senders)).what())
+                .contains(named);
+    }
+
+    /** A store that refuses has a fifth of its disk free, another one nothing. */
+    private static MachineReport node(boolean refuses, Shares.Sender... senders) {
+        return new MachineReport(
+                0,
+                List.of(
+                        new MachineReport.Disk("/data", 0, 1_000_000, 0),
+                        new MachineReport.Disk("/data/store", refuses ? 200_000 : 0, 1_000_000, 0)),
+                List.of(),
+                List.of(),
+                Optional.empty(),
+                Optional.of(new MachineReport.Intake("/data/store", refuses, List.of(senders))));
     }
 
     @Test
@@ -90,10 +121,7 @@ class NeedsTest {
         assertThat(need(bucket("", "2026-03-04T11:00:00Z", here, other)).line())
                 .startsWith(
                         "Device far is to be in s3://other, but node l1 keeps its backups in s3://backups/l1");
-        assertThat(
-                        need(new Fact.Bucket(
-                                        "l1", Optional.empty(), List.of(here), Optional.empty()))
-                                .line())
+        assertThat(need(new Fact.Bucket("l1", Optional.empty(), List.of(here), List.of())).line())
                 .contains("on its disk", "Next: holdfast storage attach s3://backups/l1 --config");
     }
 
@@ -216,7 +244,8 @@ class NeedsTest {
     // ---------------------------------------------------------------- machines
 
     private static Fact disk(long free, long total, long full) {
-        return new Fact.Disk("l1", new MachineReport.Disk("/srv/l1/data", free, total, full));
+        return new Fact.Disk(
+                "l1", new MachineReport.Disk("/srv/l1/data", free, total, full), false, List.of());
     }
 
     @Test
@@ -327,7 +356,9 @@ class NeedsTest {
                                         "/srv/holdfast/nodes/d1/data",
                                         1_900_000_000L,
                                         250_000_000_000L,
-                                        0)),
+                                        0),
+                                false,
+                                List.of()),
                         new Fact.Clocks(
                                 Map.of("l1", 0L, "d1", Duration.ofDays(40).toMillis() * 1000)),
                         backup("2026-03-03T02:30:01Z", Optional.empty(), Optional.empty()));

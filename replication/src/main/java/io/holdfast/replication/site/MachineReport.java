@@ -1,5 +1,6 @@
 package io.holdfast.replication.site;
 
+import io.holdfast.agent.storage.Shares.Sender;
 import java.util.List;
 import java.util.Optional;
 
@@ -12,13 +13,15 @@ import java.util.Optional;
  * @param certificates the ones that it knows to end soon; the first {@value #MOST}
  * @param mute the alerts that it cannot send; the first {@value #MOST}
  * @param bucket where its store keeps its packs, if not on its disk
+ * @param intake what its store takes of clients, if it has one
  */
 public record MachineReport(
         long clockMicros,
         List<Disk> disks,
         List<Ending> certificates,
         List<Mute> mute,
-        Optional<Bucket> bucket) {
+        Optional<Bucket> bucket,
+        Optional<Intake> intake) {
     /** How many disks, and how many certificates, are told of at most. */
     public static final int MOST = 20;
 
@@ -34,9 +37,28 @@ public record MachineReport(
         mute = mute.stream().limit(MOST).toList();
     }
 
-    /** Of a node that can send all alerts, and has no bucket. */
+    /** Of a node that can send all alerts, and has no store. */
     public MachineReport(long clockMicros, List<Disk> disks, List<Ending> certificates) {
-        this(clockMicros, disks, certificates, List.of(), Optional.empty());
+        this(clockMicros, disks, certificates, List.of(), Optional.empty(), Optional.empty());
+    }
+
+    /**
+     * What a store takes of clients.
+     *
+     * @param folder of that one of the {@link Disk}s which it is on
+     * @param refuses whether it has refused a client for want of room, and has got none since
+     * @param senders those that have sent most; the first {@value #MOST}
+     */
+    public record Intake(String folder, boolean refuses, List<Sender> senders) {
+        /** Keeps the start of longer texts and lists. */
+        public Intake {
+            folder = cut(folder);
+            senders =
+                    senders.stream()
+                            .limit(MOST)
+                            .map(one -> new Sender(cut(one.client()), one.bytes(), one.lately()))
+                            .toList();
+        }
     }
 
     /**

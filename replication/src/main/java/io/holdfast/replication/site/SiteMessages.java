@@ -1,6 +1,7 @@
 package io.holdfast.replication.site;
 
 import com.google.protobuf.ByteString;
+import io.holdfast.agent.storage.Shares;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.modeswitch.SiteAck;
 import io.holdfast.replication.proto.site.v1.Bucket;
@@ -8,6 +9,7 @@ import io.holdfast.replication.proto.site.v1.CatchUp;
 import io.holdfast.replication.proto.site.v1.DescribeReply;
 import io.holdfast.replication.proto.site.v1.Disk;
 import io.holdfast.replication.proto.site.v1.Ending;
+import io.holdfast.replication.proto.site.v1.Intake;
 import io.holdfast.replication.proto.site.v1.Mute;
 import io.holdfast.replication.proto.site.v1.TailEntry;
 import io.holdfast.replication.proto.site.v1.TailHeader;
@@ -112,6 +114,11 @@ final class SiteMessages {
                                 .bucket()
                                 .map(SiteMessages::toProto)
                                 .orElse(Bucket.getDefaultInstance()))
+                .setIntake(
+                        d.machine()
+                                .intake()
+                                .map(SiteMessages::toProto)
+                                .orElse(Intake.getDefaultInstance()))
                 .addAllEndings(
                         d.machine().certificates().stream()
                                 .map(x ->
@@ -173,8 +180,35 @@ final class SiteMessages {
                                 .limit(MachineReport.MOST)
                                 .map(x -> new MachineReport.Mute(x.getAlert(), x.getWhy()))
                                 .toList(),
-                        of(p.getBucket())),
+                        of(p.getBucket()),
+                        of(p.getIntake())),
                 p.getMbrRevision());
+    }
+
+    private static Intake toProto(MachineReport.Intake i) {
+        Intake.Builder intake = Intake.newBuilder().setFolder(i.folder()).setRefuses(i.refuses());
+        for (Shares.Sender one : i.senders()) {
+            intake.addSendersBuilder()
+                    .setClient(one.client())
+                    .setBytes(one.bytes())
+                    .setLately(one.lately());
+        }
+        return intake.build();
+    }
+
+    private static Optional<MachineReport.Intake> of(Intake p) {
+        List<Shares.Sender> senders =
+                p.getSendersList().stream()
+                        .limit(MachineReport.MOST)
+                        .map(x ->
+                                new Shares.Sender(
+                                        x.getClient(),
+                                        Math.max(0, x.getBytes()),
+                                        Math.max(0, x.getLately())))
+                        .toList();
+        return p.getFolder().isEmpty()
+                ? Optional.empty()
+                : Optional.of(new MachineReport.Intake(p.getFolder(), p.getRefuses(), senders));
     }
 
     private static Bucket toProto(MachineReport.Bucket b) {

@@ -2,6 +2,7 @@ package io.holdfast.replication.site;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.agent.storage.Shares;
 import io.holdfast.replication.proto.site.v1.DescribeReply;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.ship.ShipStatus;
@@ -24,7 +25,10 @@ class SiteMessagesTest {
                     List.of(new MachineReport.Disk("/srv/d1/data", 118_000, 400_000_000, 9_000)),
                     List.of(new MachineReport.Ending("node/d1", "d1", 8_000, "")),
                     List.of(),
-                    Optional.of(new MachineReport.Bucket("s3://backups/d1", "away", 6_000, 4711)));
+                    Optional.of(new MachineReport.Bucket("s3://backups/d1", "away", 6_000, 4711)),
+                    Optional.of(
+                            new MachineReport.Intake(
+                                    "/srv/d1/data", true, List.of(new Shares.Sender("c", 9, 7)))));
 
     private static SiteDescription description(ShipReport shipping) {
         return new SiteDescription(
@@ -68,6 +72,7 @@ class SiteMessagesTest {
                         .clearDisks()
                         .clearEndings()
                         .clearBucket()
+                        .clearIntake()
                         .build();
         assertThat(SiteMessages.of(old).shipping()).isEqualTo(ShipReport.NONE);
         assertThat(SiteMessages.of(old).machine()).isEqualTo(MachineReport.NONE);
