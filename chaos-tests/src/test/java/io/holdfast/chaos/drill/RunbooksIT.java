@@ -73,14 +73,8 @@ class RunbooksIT {
     @Test
     @Order(1)
     void fullDisk() throws Exception {
-        Path data = home.resolve("nodes/l1/data");
         Path dump = cluster.source.resolve("core.dump");
-        try (DiskFull disk =
-                Required.orSkip(() -> DiskFull.mount(cluster.folder.resolve("disk"), 300L << 20))) {
-            whileStopped(
-                    "cp -a --sparse=never %1$s/. %2$s && rm -r %1$s && ln -s %2$s %1$s"
-                            .formatted(data, disk.folder()));
-            disk.fill(40L << 20);
+        try (DiskFull disk = smallDisk(300L << 20, 40L << 20)) {
             TreeChanges.writeRandom(dump, 150L << 20, 1);
             assertThat(cluster.says(1, "backup", CLIENT)).contains("FAILED");
             assertThat(machines.type("l1", "cat /dev/zero > " + disk.folder() + "/log").out())
@@ -90,8 +84,7 @@ class RunbooksIT {
             page("full-disk.md").follow();
 
             Files.delete(dump);
-            whileStopped(
-                    "rm %1$s %2$s/{log,ballast} && cp -a %2$s %1$s".formatted(data, disk.folder()));
+            leave(disk);
         }
     }
 
@@ -215,6 +208,55 @@ class RunbooksIT {
         page.follow();
 
         assertSame(clean, cluster.source);
+    }
+
+    /** The thief's first backup fits, and his second takes all that the store gives him. */
+    @Test
+    @Order(7)
+    void stolenClient() throws Exception {
+        Path his = Files.createDirectory(cluster.folder.resolve("lap7"));
+        cluster.says(0, "policy", "add", "unlocked", "--retention", "P35D");
+        cluster.says(
+                0,
+                "group add laptops --schedule nightly --policy unlocked --device backup-media"
+                        .split(" "));
+        cluster.holdfast.addClient(
+                "lap7", his, "--address", cluster.local(24) + ":3456", "--group", "laptops");
+        cluster.launch.agent("lap7-local");
+        try (DiskFull disk = smallDisk(400L << 20, 120L << 20)) {
+            TreeChanges.writeRandom(his.resolve("first"), 20L << 20, 2);
+            cluster.await(() -> cluster.holdfast.say("backup", "lap7"), said -> said.exit() == 0);
+            TreeChanges.writeRandom(his.resolve("second"), 150L << 20, 3);
+            assertThat(cluster.says(1, "backup", "lap7")).contains("No space left");
+            work("during-the-flood");
+
+            page("stolen-client.md").follow();
+
+            assertThat(cluster.holdfast.say("backup", "lap7").exit()).isNotZero();
+            leave(disk);
+        }
+    }
+
+    /** Moves all of node l1 to a disk that has so much, and so much of it free. */
+    private DiskFull smallDisk(long bytes, long free) throws Exception {
+        Path mount = cluster.folder.resolve("disk" + bytes);
+        DiskFull disk = Required.orSkip(() -> DiskFull.mount(mount, bytes));
+        try {
+            whileStopped(
+                    "cp -a --sparse=never %1$s/. %2$s && rm -r %1$s && ln -s %2$s %1$s"
+                            .formatted(home.resolve("nodes/l1/data"), disk.folder()));
+            disk.fill(free);
+            return disk;
+        } catch (Exception | AssertionError e) {
+            disk.close();
+            throw e;
+        }
+    }
+
+    private void leave(DiskFull disk) throws Exception {
+        whileStopped(
+                "rm -f %1$s %2$s/{log,ballast} && cp -a %2$s %1$s"
+                        .formatted(home.resolve("nodes/l1/data"), disk.folder()));
     }
 
     private Said as(String machine, String command) throws Exception {
