@@ -67,12 +67,18 @@ class GateTest {
                 List.of(
                         new StatusView.Need("rpo", "client www", "www is late", ""),
                         new StatusView.Need("rpo", "client crit", "crit is late", ""),
-                        new StatusView.Need("damage", "store", "a piece of www", ""));
+                        new StatusView.Need("damage", "store", "a piece of www", ""),
+                        new StatusView.Need(
+                                "disk",
+                                "node l1",
+                                "It is full. Sent most within two weeks: client www 5 GB",
+                                ""));
         NodeApi daily = as("viewer:group=daily");
 
         assertThat(daily.status().needs())
                 .extracting(StatusView.Need::subject)
-                .containsExactly("client crit", "store");
+                .containsExactly("client crit", "store", "node l1");
+        assertThat(daily.status().needs().getLast().what()).isEqualTo("It is full");
         assertThat(daily.clients())
                 .extracting(ClientView::name)
                 .containsExactlyInAnyOrder("crit", "noncrit");

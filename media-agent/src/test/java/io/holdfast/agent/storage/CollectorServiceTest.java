@@ -21,9 +21,11 @@ import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Verifier;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.gc.EndedJobs;
+import io.holdfast.chunk.gc.GcPlan;
 import io.holdfast.chunk.gc.GcState;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -179,6 +181,38 @@ class CollectorServiceTest {
         assertThat(lines.stream().filter(ExplainReply::hasPiece).map(l -> l.getPiece().getStays()))
                 .containsExactlyInAnyOrder(true, false);
         assertThat(store.holds(left)).isTrue();
+    }
+
+    @Test
+    void aDryRunHearsWhoIsRevoked() throws Exception {
+        TestFrames.Piece piece = TestFrames.piece(1, 5, 500);
+        PieceHeader whole = PieceHeader.parse(piece.header());
+        for (byte[] frame : piece.below()) {
+            store.append(NOBODY, frame, 0, frame.length);
+        }
+        PieceHeader part =
+                new PieceHeader(
+                        whole.record(),
+                        whole.job(),
+                        true,
+                        whole.domain(),
+                        whole.chunking(),
+                        whole.root(),
+                        whole.keyEpoch(),
+                        whole.recovery(),
+                        whole.rootKey());
+        assertThat(store.commitPiece(NOBODY, part.frame())).isEmpty();
+        store.release(NOBODY);
+        EndedJobs ended = new EndedJobs(Map.of(), Map.of(TestFrames.CLIENT, Long.MAX_VALUE));
+        List<ExplainReply> lines = new ArrayList<>();
+        leader.explain(
+                ExplainRequest.newBuilder()
+                        .setOrder(order())
+                        .setStanding(CALM)
+                        .addAllRevoked(CollectorClient.revoked(ended)),
+                lines::add);
+        assertThat(lines.stream().filter(ExplainReply::hasPiece).map(l -> l.getPiece().getReason()))
+                .containsExactly(GcPlan.Fate.NOBODYS.reason());
     }
 
     @Test
