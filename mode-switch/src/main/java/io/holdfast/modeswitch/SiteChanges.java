@@ -52,6 +52,16 @@ public final class SiteChanges {
         return behind;
     }
 
+    /**
+     * Whether a member's MBR file is of an epoch that has lost. The member has applied that one, and died before it had promised it;
+     * then the other site has begun its own of the same number. That is the lower one, and still no log has both: so the file takes it.
+     *
+     * @param applied epoch of the MBR that the member has just applied
+     */
+    public static boolean hasLost(Epoch file, Epoch applied, Epoch promise) {
+        return applied.equals(promise) && applied.n() == file.n() && applied.site() != file.site();
+    }
+
     static void changed(Draft d, SiteConfig next) {
         SiteConfig before = d.config;
         // The switch for automatic failover is the record's, and was told before.

@@ -109,7 +109,9 @@ final class SimSites {
         }
         int order = epoch.compareTo(m.configEpoch);
         boolean older = order < 0 || (order == 0 && sites.revision() < m.config.revision());
-        if (older && world.rules.has(Rule.SITES_NEVER_GO_BACK)) {
+        if (older
+                && world.rules.has(Rule.SITES_NEVER_GO_BACK)
+                && !SiteChanges.hasLost(m.configEpoch, epoch, m.diskPromise)) {
             return;
         }
         m.configEpoch = epoch;

@@ -98,6 +98,13 @@ class SimulationTest {
         assertThat(Simulation.run(seed, SimProfile.P3, Rules.ALL).seeds).isEqualTo(1);
     }
 
+    /** DR takes a move back and dies; local takes over with the same number; then a site is removed. */
+    @ParameterizedTest
+    @ValueSource(longs = {107_132, 403_235})
+    void anMbrOfAnEpochThatHasLostIsReplaced(long seed) {
+        assertThat(Simulation.run(seed, SimProfile.SITES_SMALL, Rules.ALL).seeds).isEqualTo(1);
+    }
+
     /** Both came back from a failed fork to the lineage that had gone on, and were promoted again. */
     @Test
     void aLineageThatWentOnIsNewerThanAForkThatFailed() {

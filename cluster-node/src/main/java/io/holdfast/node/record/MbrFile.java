@@ -1,9 +1,11 @@
 package io.holdfast.node.record;
 
 import io.holdfast.agent.DurableFile;
+import io.holdfast.modeswitch.SiteChanges;
 import io.holdfast.node.init.ClusterFiles;
 import io.holdfast.node.init.Keepsakes;
 import io.holdfast.node.init.MbrKeys;
+import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
@@ -124,7 +126,7 @@ public final class MbrFile implements AutoCloseable {
                                 MbrKeys.of(issuer, current.cluster(), pair, new SecureRandom())
                                         .toJson());
                 keysAreNew = true;
-                update(current);
+                update(current, current.epoch());
             }
         } catch (IOException | FormatException e) {
             LOG.error("The MBR {} gets no keys of the issuer in {}: {}", file, home, e.toString());
@@ -144,9 +146,12 @@ public final class MbrFile implements AutoCloseable {
     /**
      * Takes a changed record over; its file follows, now or when it can be written again. An older one is passed over:
      * a log is applied again from its beginning, and the sites of that time must not come back.
+     *
+     * @param promise the highest epoch that this node has obeyed; see {@link SiteChanges#hasLost}
      */
-    public synchronized void update(Mbr next) {
-        if (next.isOlderThan(current)) {
+    public synchronized void update(Mbr next, Epoch promise) {
+        if (next.isOlderThan(current)
+                && !SiteChanges.hasLost(current.epoch(), next.epoch(), promise)) {
             return;
         }
         current = next;

@@ -516,7 +516,7 @@ final class NodeServer implements AutoCloseable {
         FindService finder = new FindService(api.serving(), log, peers);
         services.indexes(new IndexCare(log::state, finder::index, clock));
         Consumer<Mbr> ifListed =
-                next -> next.node(config.node()).ifPresent(_ -> mbrFile.update(next));
+                next -> next.node(config.node()).ifPresent(_ -> mbrFile.update(next, guard.max()));
         events.to(new StateFollower(log::lineage, controller::post, ifListed));
         events.to(controller.tempo());
         services.restsBy(controller.tempo());

@@ -71,7 +71,7 @@ class MbrFileTest {
         Files.writeString(file, MbrFormat.print(FIRST, pair.getPrivate()));
         MbrFile mbr = MbrFile.open(file, identity, TestCluster.CLUSTER);
         assertThat(mbr.current()).isEqualTo(FIRST);
-        mbr.update(NEXT);
+        mbr.update(NEXT, NEXT.epoch());
         assertThat(mbr.current()).isEqualTo(NEXT);
         assertThat(MbrFormat.parse(Files.readString(file), pair.getPublic())).isEqualTo(NEXT);
         assertThat(MbrFile.open(file, identity, TestCluster.CLUSTER).current()).isEqualTo(NEXT);
@@ -83,11 +83,26 @@ class MbrFileTest {
         KeyPair pair = cluster("Ed25519");
         Files.writeString(file, MbrFormat.print(FIRST, pair.getPrivate()));
         Path old = Files.createLink(temp.resolve("old"), file);
-        MbrFile.open(file, identity, TestCluster.CLUSTER).update(NEXT);
+        MbrFile.open(file, identity, TestCluster.CLUSTER).update(NEXT, NEXT.epoch());
         assertThat(MbrFormat.parse(Files.readString(old), pair.getPublic())).isEqualTo(FIRST);
         assertThat(MbrFormat.parse(Files.readString(file), pair.getPublic())).isEqualTo(NEXT);
         try (var files = Files.list(folder)) {
             assertThat(files).containsExactly(file);
+        }
+    }
+
+    @Test
+    void onlyAnEpochThatHasLostGivesWayToALowerOne() throws Exception {
+        Files.writeString(file, MbrFormat.print(NEXT, cluster("Ed25519").getPrivate()));
+        Mbr rival = FIRST.with(new Epoch(2, Site.LOCAL), new UUID(0x11, 3));
+        try (MbrFile mbr = open()) {
+            mbr.update(FIRST, FIRST.epoch());
+            mbr.update(rival, NEXT.epoch());
+            assertThat(mbr.current()).isEqualTo(NEXT);
+            mbr.update(rival, rival.epoch());
+        }
+        try (MbrFile onDisk = open()) {
+            assertThat(onDisk.current()).isEqualTo(rival);
         }
     }
 
@@ -98,7 +113,7 @@ class MbrFileTest {
         Files.write(folder.resolve("MBR.tmp"), new byte[100_000]);
         MbrFile mbr = MbrFile.open(file, identity, TestCluster.CLUSTER);
         assertThat(mbr.current()).isEqualTo(FIRST);
-        mbr.update(NEXT);
+        mbr.update(NEXT, NEXT.epoch());
         assertThat(MbrFile.open(file, identity, TestCluster.CLUSTER).current()).isEqualTo(NEXT);
     }
 
@@ -108,7 +123,7 @@ class MbrFileTest {
         Files.writeString(file, MbrFormat.print(FIRST, pair.getPrivate()));
         Path obstacle = Files.createDirectories(folder.resolve("MBR.tmp/x"));
         try (MbrFile mbr = open()) {
-            mbr.update(NEXT);
+            mbr.update(NEXT, NEXT.epoch());
             assertThat(mbr.current()).isEqualTo(NEXT);
             assertThat(mbr.isWritten()).isFalse();
             try (MbrFile onDisk = open()) {
@@ -128,13 +143,13 @@ class MbrFileTest {
         Mbr leaving = FIRST.withLeaving(Site.DR);
         List<Mbr> told = new ArrayList<>();
         try (MbrFile mbr = open()) {
-            mbr.update(leaving);
+            mbr.update(leaving, leaving.epoch());
         }
         try (MbrFile mbr = open()) {
             mbr.whenWritten(told::add);
-            mbr.update(FIRST);
-            mbr.update(NEXT);
-            mbr.update(leaving);
+            mbr.update(FIRST, FIRST.epoch());
+            mbr.update(NEXT, NEXT.epoch());
+            mbr.update(leaving, leaving.epoch());
         }
         assertThat(told).containsExactly(leaving, NEXT);
     }
@@ -146,9 +161,9 @@ class MbrFileTest {
         Path obstacle = Files.createDirectories(folder.resolve("MBR.tmp/x"));
         Mbr last = FIRST.with(new Epoch(3, Site.LOCAL), new UUID(0x11, 3));
         try (MbrFile mbr = open()) {
-            mbr.update(NEXT);
+            mbr.update(NEXT, NEXT.epoch());
             assertThat(mbr.isWritten()).isFalse();
-            mbr.update(last);
+            mbr.update(last, last.epoch());
             Files.delete(obstacle);
             awaitWritten(mbr);
         }
@@ -187,7 +202,7 @@ class MbrFileTest {
         Files.writeString(file, MbrFormat.print(FIRST, pair.getPrivate()));
         MbrFile mbr = MbrFile.open(file, identity, TestCluster.CLUSTER);
         Files.delete(file);
-        mbr.update(TestCluster.mbr());
+        mbr.update(TestCluster.mbr(), TestCluster.mbr().epoch());
         assertThat(file).doesNotExist();
     }
 
