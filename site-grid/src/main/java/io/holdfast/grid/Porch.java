@@ -2,7 +2,6 @@ package io.holdfast.grid;
 
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.tls.OpenConnections;
-import java.io.ByteArrayInputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -11,8 +10,10 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The ports of one Ignite node, which has none of its own. Who does not come from a member's address is accepted and closed. Who
- * does, shakes hands here, within the bounds of {@link OpenConnections}. Only whom the {@link Door} lets in is handed on.
+ * does, shakes hands here, within the bounds of {@link OpenConnections} and in its {@link Turn}. Only whom the {@link Door} lets in is handed on.
  * Thread-safe.
  */
 final class Porch implements AutoCloseable {
@@ -38,6 +39,7 @@ final class Porch implements AutoCloseable {
     private final String host;
     private final Predicate<InetAddress> ofMember;
     private final OpenConnections strangers = new OpenConnections();
+    private final Map<InetAddress, Semaphore> turns = new ConcurrentHashMap<>();
     private final Set<ServerSocket> ports = ConcurrentHashMap.newKeySet();
 
     /** The plain sockets: closing one of those never waits. */
@@ -94,10 +96,20 @@ final class Porch implements AutoCloseable {
             try {
                 Socket socket = server.accept();
                 if (ofMember.test(socket.getInetAddress())) {
+                    Turn turn =
+                            new Turn(
+                                    turns.computeIfAbsent(
+                                            socket.getInetAddress(), _ -> new Semaphore(1, true)),
+                                    socket);
                     var stranger =
-                            strangers.met(socket.getRemoteSocketAddress(), () -> drop(socket));
+                            strangers.met(
+                                    socket.getRemoteSocketAddress(),
+                                    () -> {
+                                        drop(socket);
+                                        turn.cancel();
+                                    });
                     hold(socket);
-                    Thread.startVirtualThread(() -> greet(socket, stranger, members));
+                    Thread.startVirtualThread(() -> greet(socket, turn, stranger, members));
                     continue;
                 }
                 drop(socket);
@@ -118,14 +130,15 @@ final class Porch implements AutoCloseable {
     }
 
     private void greet(
-            Socket plain, OpenConnections.Connection stranger, Consumer<SSLSocket> members) {
+            Socket plain,
+            Turn turn,
+            OpenConnections.Connection stranger,
+            Consumer<SSLSocket> members) {
         SSLSocket socket;
         try {
             plain.setTcpNoDelay(true);
             plain.setSoTimeout(HANDSHAKE_MILLIS);
-            // Who says nothing gets no buffers.
-            var first = new ByteArrayInputStream(plain.getInputStream().readNBytes(1));
-            socket = (SSLSocket) tls.getSocketFactory().createSocket(plain, first, true);
+            socket = (SSLSocket) tls.getSocketFactory().createSocket(plain, turn.begin(), true);
             socket.setEnabledProtocols(PROTOCOLS);
             socket.setNeedClientAuth(true);
             socket.startHandshake();
@@ -134,6 +147,7 @@ final class Porch implements AutoCloseable {
             drop(plain);
             return;
         } finally {
+            turn.end();
             stranger.closed();
         }
         open.removeIf(Socket::isClosed);
