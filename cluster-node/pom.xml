@@ -116,7 +116,8 @@
           </execution>
           <execution>
             <id>ignite</id>
-            <phase>package</phase>
+            <!-- Before the tests: the fuzzer loads them from there. -->
+            <phase>process-test-classes</phase>
             <goals><goal>copy</goal></goals>
             <configuration>
               <outputDirectory>${project.build.directory}/dist/grid</outputDirectory>

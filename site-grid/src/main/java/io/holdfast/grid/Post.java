@@ -2,7 +2,6 @@ package io.holdfast.grid;
 
 import io.holdfast.agent.grid.Grid;
 import java.io.BufferedOutputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -21,12 +20,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSocket;
-import org.apache.ignite.IgniteCheckedException;
 import org.apache.ignite.cluster.ClusterNode;
 import org.apache.ignite.plugin.extensions.communication.Message;
-import org.apache.ignite.plugin.extensions.communication.MessageFactory;
-import org.apache.ignite.plugin.extensions.communication.MessageReader;
-import org.apache.ignite.plugin.extensions.communication.MessageWriter;
 import org.apache.ignite.spi.IgniteSpiAdapter;
 import org.apache.ignite.spi.IgniteSpiContext;
 import org.apache.ignite.spi.IgniteSpiException;
@@ -111,7 +106,7 @@ final class Post extends IgniteSpiAdapter implements CommunicationSpi<Message> {
         if (!soon(() -> ready) || !inGrid(to.id())) {
             throw new IgniteSpiException("Storage " + to.consistentId() + " is not in the grid");
         }
-        byte[] bytes = write(message);
+        byte[] bytes = letters().write(message);
         Way way = ways.computeIfAbsent(to.id(), _ -> new Way(to).start());
         if (bytes.length > MOST_BYTES || !way.room.tryAcquire(bytes.length)) {
             throw new IgniteSpiException("Too much waits for storage " + to.consistentId());
@@ -119,35 +114,8 @@ final class Post extends IgniteSpiAdapter implements CommunicationSpi<Message> {
         way.queue.add(bytes);
     }
 
-    @SuppressWarnings("deprecation") // Ignite itself has no other way to set the buffer
-    private byte[] write(Message message) {
-        try {
-            MessageFactory factory = getSpiContext().messageFactory();
-            MessageWriter writer = getSpiContext().messageFormatter().writer(factory);
-            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-            ByteBuffer part = ByteBuffer.allocate(32 << 10);
-            for (boolean whole = false; !whole; part.clear()) {
-                writer.setBuffer(part);
-                whole = factory.serializer(message.directType()).writeTo(message, writer);
-                bytes.write(part.array(), 0, part.position());
-            }
-            return bytes.toByteArray();
-        } catch (IgniteCheckedException e) {
-            throw new IgniteSpiException(e);
-        }
-    }
-
-    @SuppressWarnings("deprecation") // Ignite itself has no other way to set the buffer
-    private Message read(byte[] bytes) throws IOException, IgniteCheckedException {
-        MessageFactory factory = getSpiContext().messageFactory();
-        MessageReader reader = getSpiContext().messageFormatter().reader(factory);
-        ByteBuffer buffer = ByteBuffer.wrap(bytes);
-        Message message = factory.create(Short.reverseBytes(buffer.getShort()));
-        reader.setBuffer(buffer);
-        if (!factory.serializer(message.directType()).readFrom(message, reader)) {
-            throw new IOException("A message is cut short");
-        }
-        return message;
+    private Letters letters() {
+        return new Letters(getSpiContext().messageFactory());
     }
 
     private void receive(SSLSocket socket) {
@@ -166,13 +134,13 @@ final class Post extends IgniteSpiAdapter implements CommunicationSpi<Message> {
                 if (length < Message.DIRECT_TYPE_SIZE || length > MOST_BYTES) {
                     throw new IOException("No message has " + length + " bytes");
                 }
-                Message message = read(take(in, length, from));
+                Message message = letters().read(take(in, length, from));
                 CommunicationListener<Message> ignite = listener;
                 if (ignite != null) {
                     ignite.onMessage(from, message, () -> {});
                 }
             }
-        } catch (IOException | IgniteCheckedException | RuntimeException e) {
+        } catch (IOException | RuntimeException e) {
             LOG.debug("A member's connection has ended", e);
         }
     }
