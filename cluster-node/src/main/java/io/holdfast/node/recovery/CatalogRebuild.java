@@ -110,6 +110,7 @@ final class CatalogRebuild {
             }
         }
         write(catalog, batch);
+        rows.twins().ifPresent(said -> findings.say(said, Map.of("twins", said)));
         findings.say(
                 String.format(
                                 Locale.ROOT,
@@ -161,7 +162,8 @@ final class CatalogRebuild {
 
     private boolean takes(PieceRows.Found found, Visitor visitor) throws IOException {
         Optional<Expiry> expiry = state.expiry(found.row().piece());
-        boolean backup = found.kind() != PieceRows.Kind.LEFT_BEHIND;
+        boolean backup =
+                found.kind() != PieceRows.Kind.LEFT_BEHIND && found.kind() != PieceRows.Kind.TWIN;
         if (backup && expiry.filter(Expiry::isEverywhere).isPresent()) {
             return true;
         }

@@ -13,6 +13,7 @@ import io.holdfast.node.stores.RecordCopy;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Optional;
@@ -55,7 +56,14 @@ final class RecoveryCheck {
                             + " has no copy of the record: nothing could be recovered from it alone");
             return;
         }
-        PieceRows rows = new PieceRows(copy.get().tail().materialize());
+        String rows = rows(copy.get().tail().materialize(), node.site(), sandbox, run);
+        run.step("recovery", "MBR, the store's record of " + copy.get().written() + ", " + rows);
+    }
+
+    /** Tells the run when the store, by this copy of the record, gives less than the catalog has. @return what it gives, for people */
+    static String rows(ClusterState copy, Site site, Sandbox sandbox, RehearsalRun run)
+            throws IOException, CatalogException, InterruptedException {
+        PieceRows rows = new PieceRows(copy);
         long same = 0;
         for (ChunkStore.Tailed frame : sandbox.pieces()) {
             sandbox.requireGoingOn();
@@ -75,9 +83,7 @@ final class RecoveryCheck {
         ClusterState state = sandbox.tail().materialize();
         long listed = sandbox.catalog().status().pieces();
         long elsewhere =
-                state.expiries().stream()
-                                .filter(e -> !e.isEverywhere() && e.isAt(node.site()))
-                                .count()
+                state.expiries().stream().filter(e -> !e.isEverywhere() && e.isAt(site)).count()
                         + state.lostPieces().size();
         if (same + elsewhere < listed) {
             run.problem(
@@ -87,14 +93,10 @@ final class RecoveryCheck {
                             + listed
                             + " backups. See: holdfast verify");
         }
-        run.step(
-                "recovery",
-                "MBR, the store's record of "
-                        + copy.get().written()
-                        + ", "
-                        + same
-                        + " of "
-                        + listed
-                        + " rows from the store");
+        return same
+                + " of "
+                + listed
+                + " rows from the store"
+                + rows.twins().map(said -> ". " + said).orElse("");
     }
 }

@@ -36,6 +36,8 @@ public final class PieceRows {
     private final ClusterState state;
     private final Set<UUID> seen = new HashSet<>();
     private final Map<UUID, CatalogRecord> newestGood = new HashMap<>();
+    private String firstTwin = "";
+    private long twins;
 
     /** What a PIECE frame is. */
     public enum Kind {
@@ -45,7 +47,9 @@ public final class PieceRows {
         RUNNING,
         /** A backup of whose job the record never heard: it is newer. */
         UNKNOWN,
-        /** No backup: a part, a second piece of one job, or what a job left that failed. */
+        /** A further whole piece of a job, of which the record does not say which one it has reported. The first has the row. */
+        TWIN,
+        /** No backup: a part, or what a job left and did not report. */
         LEFT_BEHIND
     }
 
@@ -65,14 +69,33 @@ public final class PieceRows {
                 job.isEmpty()
                         ? state.isForgotten(header.job()) ? Kind.RECORDED : Kind.UNKNOWN
                         : kind(job.get(), id);
-        if (header.part() || kind == Kind.LEFT_BEHIND || !seen.add(header.record().piece())) {
+        if (header.part() || kind == Kind.LEFT_BEHIND) {
             return new Found(header, Kind.LEFT_BEHIND, new CatalogRow(header.record(), id));
+        }
+        if (!seen.add(header.record().piece())) {
+            if (twins++ == 0) {
+                firstTwin =
+                        "piece "
+                                + header.record().piece()
+                                + " of client "
+                                + header.record().clientName();
+            }
+            return new Found(header, Kind.TWIN, new CatalogRow(header.record(), id));
         }
         CatalogRecord row = job.flatMap(JobRecord::row).orElseGet(() -> judged(header, kind));
         if (JobRecord.isWhole(row) && !row.optional().containsKey(JobRecord.PARTIAL)) {
             newestGood.put(row.client(), row);
         }
         return new Found(header, kind, new CatalogRow(row, id));
+    }
+
+    /** A sentence about the {@linkplain Kind#TWIN twins} so far; empty when there was none. */
+    public Optional<String> twins() {
+        return twins == 0
+                ? Optional.empty()
+                : Optional.of(
+                        "Some jobs have left more than one whole piece (%d more), first %s. A catalog that is made of this store lists the earliest, which its job may not have reported."
+                                .formatted(twins, firstTwin));
     }
 
     private static Kind kind(JobRecord job, ChunkId id) {

@@ -12,6 +12,13 @@ public class FindingsTest {
         return new Findings(_ -> {});
     }
 
+    /** What people are shown. */
+    public static String text(Findings findings) {
+        StringWriter out = new StringWriter();
+        findings.print(new Output(new PrintWriter(out), new PrintWriter(out), false));
+        return out.toString();
+    }
+
     @Test
     void aFileNameWritesNoLineOfItsOwn() {
         Findings findings = new Findings(_ -> {});

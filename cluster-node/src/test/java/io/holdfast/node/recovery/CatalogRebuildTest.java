@@ -67,4 +67,30 @@ class CatalogRebuildTest {
             assertThat(findings.isClean()).as("it tells of what can be taken back").isFalse();
         }
     }
+
+    @Test
+    void ofTwoWholePiecesOfOneJobTheFirstGetsTheRowAndOthersGetTheirs() throws Exception {
+        try (RealSites sites = new RealSites(temp)) {
+            Piece first = sites.ofNoJob(TestCluster.CRIT, 1);
+            Piece other = sites.ofNoJob(TestCluster.CRIT, 2);
+            sites.local.stores(first, sites.ofNoJob(TestCluster.CRIT, 1), other).store().close();
+            Findings findings = FindingsTest.unheard();
+
+            try (StoreReader store = new StoreReader(sites.local.folder())) {
+                new CatalogRebuild(store, "l1", sites.cluster.state(), findings)
+                        .into(sites.local.catalog(), _ -> true, _ -> true);
+            }
+
+            assertThat(
+                            sites.local
+                                    .catalog()
+                                    .list(CatalogFilter.all(), Optional.empty(), 9)
+                                    .pieces())
+                    .extracting(piece -> piece.row().header())
+                    .containsExactlyInAnyOrder(first.row().header(), other.row().header());
+            assertThat(findings.isClean()).isTrue();
+            assertThat(FindingsTest.text(findings))
+                    .contains("piece " + first.row().piece() + " of client crit");
+        }
+    }
 }

@@ -295,6 +295,25 @@ class SandboxTest {
         }
     }
 
+    /** The record has forgotten the job, or its copy in the store is older than the job's end. */
+    @Test
+    void twoWholePiecesOfOneJobAreNamedAndFailNoRehearsal() throws Exception {
+        TestCluster cluster = TestCluster.create();
+        ClusterState copy = cluster.state();
+        JobRecord job = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
+        CatalogRecord row = job.row().orElseThrow();
+        var _ = emptyPiece(job.id(), row.with(7, row.optional()));
+        catalog.record(TestCluster.FIRST, new CatalogRow(row, emptyPiece(job.id(), row)));
+        seed(cluster);
+        RehearsalRun run = new RehearsalRun(new UUID(7, 7), "d1", CONFIG, 3, 1);
+        try (Sandbox sandbox = open()) {
+            run.play(sandbox, catalog);
+            String rows = RecoveryCheck.rows(copy, Site.DR, sandbox, run);
+            assertThat(run.view(guard.max(), true).problems()).isEmpty();
+            assertThat(rows).contains("1 of 1 rows", "piece " + row.piece() + " of client crit");
+        }
+    }
+
     @Test
     void anAgentThatTalksWithoutEndDoesNotFillTheReport() throws Exception {
         RehearsalView view =
