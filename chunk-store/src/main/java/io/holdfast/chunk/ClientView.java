@@ -9,12 +9,15 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +61,11 @@ public final class ClientView {
 
         /** As {@link #find}, also while the frame is damaged here: it keeps its number when it is put back. */
         int place(ChunkId id);
+
+        /** False only for an id that is no NODE here. Neither the answer nor its time depends on the chunks that the store has. */
+        default boolean mayBeNode(ChunkId id) {
+            return true;
+        }
 
         @Override
         default List<ChunkId> children(ChunkId node) throws IOException {
@@ -126,6 +134,11 @@ public final class ClientView {
         }
 
         @Override
+        public boolean mayBeNode(ChunkId id) {
+            return lent.mayBeNode(id);
+        }
+
+        @Override
         public int number(ChunkId id) {
             return lent.number(id);
         }
@@ -145,10 +158,30 @@ public final class ClientView {
      * What a session at a member of a pool may know of its client's own.
      *
      * @param pieces which of them it may add
-     * @param chunks which of those below them count as held, if they are
+     * @param chunks which of those below them count as held, if they are. No other is looked for
      * @param reading held while a read is checked, which may walk all the pieces; one for all sessions of a client
      */
-    public record InPool(Predicate<PieceHeader> pieces, Predicate<ChunkId> chunks, Lock reading) {}
+    public record InPool(
+            Predicate<PieceHeader> pieces,
+            Predicate<ChunkId> chunks,
+            StandIn standIn,
+            Lock reading) {
+        /** Where this member stands in for nobody. */
+        public InPool(Predicate<PieceHeader> pieces, Predicate<ChunkId> chunks, Lock reading) {
+            this(pieces, chunks, StandIn.NONE, reading);
+        }
+    }
+
+    /**
+     * More that counts as held while other members are silent.
+     *
+     * @param pieces the PIECE frames for which the client itself has sent this member such chunks
+     * @param chunks which count below these
+     */
+    public record StandIn(Predicate<ChunkId> pieces, Predicate<ChunkId> chunks) {
+        /** Nothing more. */
+        public static final StandIn NONE = new StandIn(_ -> false, _ -> false);
+    }
 
     private static final int[] NONE = {};
 
@@ -391,12 +424,24 @@ public final class ClientView {
         if (unwalked.isEmpty()) {
             return;
         }
-        int[] roots = held(unwalked);
+        Map<Boolean, List<ChunkId>> stoodIn =
+                unwalked.stream().collect(Collectors.partitioningBy(pool.standIn().pieces()));
         unwalked.clear();
-        Reach.from(roots, this::children, below);
+        try (Looks looks = new Looks(frames, _ -> true, pace)) {
+            // First, as each node is walked once. And pinned: else they might stay just where
+            // somebody else needs them.
+            walk(
+                    stoodIn.getOrDefault(true, List.of()),
+                    id -> pool.standIn().chunks().test(id) ? frames.number(id) : node(id, looks));
+            walk(stoodIn.getOrDefault(false, List.of()), id -> walkedTo(id, looks));
+        }
     }
 
-    private int[] children(int frame) throws IOException {
+    private void walk(List<ChunkId> roots, ToIntFunction<ChunkId> numbers) throws IOException {
+        Reach.from(held(roots, frames::number), frame -> children(frame, numbers), below);
+    }
+
+    private int[] children(int frame, ToIntFunction<ChunkId> numbers) throws IOException {
         if (frames.kind(frame) == FrameKind.DATA) {
             return NONE;
         }
@@ -408,23 +453,30 @@ public final class ClientView {
             whole = false;
             return NONE;
         }
-        return held(children);
+        return held(children, numbers);
     }
 
-    /** The numbers of those frames that the store holds, pinned; notes when it lacks one. */
-    private int[] held(List<ChunkId> ids) {
-        int[] numbers = ids.stream().mapToInt(this::walkedTo).toArray();
+    /** The numbers of those frames that count as held; notes when one does not. */
+    private int[] held(List<ChunkId> ids, ToIntFunction<ChunkId> number) {
+        int[] numbers = ids.stream().mapToInt(number).toArray();
         int[] held = Arrays.stream(numbers).filter(n -> n >= 0).toArray();
         whole &= held.length == numbers.length;
         return held;
     }
 
-    private int walkedTo(ChunkId id) {
-        int found = pooled ? frames.find(id) : -1;
-        if (found < 0 || frames.kind(found) != FrameKind.DATA) {
+    private int walkedTo(ChunkId id, Looks looks) {
+        if (!pooled) {
             return frames.number(id);
         }
-        return pool.chunks().test(id) ? found : -1;
+        if (!pool.chunks().test(id)) {
+            return node(id, looks);
+        }
+        int found = frames.find(id);
+        return found < 0 || frames.kind(found) == FrameKind.DATA ? found : frames.number(id);
+    }
+
+    private int node(ChunkId id, Looks looks) {
+        return looks.ifNode(id) < 0 ? -1 : frames.number(id);
     }
 
     /**

@@ -1,12 +1,9 @@
 package io.holdfast.chunk;
 
-import java.security.SecureRandom;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.IntPredicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * How one question, or one walk of a manifest, looks for its frames, and what it lacks. A client can name a guess at another one's file,
@@ -17,15 +14,10 @@ import org.jspecify.annotations.Nullable;
  * nothing does not wait. Not thread-safe.
  */
 final class Looks implements AutoCloseable {
-    private static final int PASSED_BITS = 14;
-    private static final SecureRandom RANDOM = new SecureRandom();
-
     private final ClientView.Frames frames;
     private final IntPredicate visible;
     private final Pace pace;
     private final Set<ChunkId> missing = new LinkedHashSet<>();
-    private final long salt = RANDOM.nextLong() | 1;
-    private @Nullable ChunkId[] passed = {};
     private long owed;
 
     /** @param visible whether a frame of this number counts as held */
@@ -44,28 +36,30 @@ final class Looks implements AutoCloseable {
         int number = find(id);
         if (number < 0) {
             missing.add(id);
-            owed += Pace.ID_NANOS - (pace.clock().getAsLong() - since) % Pace.ID_NANOS;
+            roundUp(since);
         }
         return number;
     }
 
     /**
-     * The number of a frame that is another member's to have; -1 when it is not here. So are most of an honest manifest's,
-     * and there is no time to wait for each. But it is not looked for again before thousands of others were.
+     * The number of a frame that is another member's to have, if it is a NODE that is here; else -1. Most of an honest manifest
+     * is such chunks, and there is no time to wait for each; so they are not looked for, as far as the store can tell them from nodes.
      */
-    int ifHere(ChunkId id) {
-        if (passed.length == 0) {
-            passed = new ChunkId[1 << PASSED_BITS];
-        }
-        int slot = (int) (id.prefix() * salt >>> Long.SIZE - PASSED_BITS);
-        if (Objects.equals(id, passed[slot])) {
+    int ifNode(ChunkId id) {
+        if (!frames.mayBeNode(id)) {
             return -1;
         }
+        long since = pace.clock().getAsLong();
         int number = find(id);
-        if (number < 0) {
-            passed[slot] = id;
+        if (number >= 0 && frames.kind(number) == FrameKind.NODE) {
+            return number;
         }
-        return number;
+        roundUp(since);
+        return -1;
+    }
+
+    private void roundUp(long since) {
+        owed += Pace.ID_NANOS - (pace.clock().getAsLong() - since) % Pace.ID_NANOS;
     }
 
     private int find(ChunkId id) {

@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 /** What a store is told of the pool that it may belong to. A member has all PIECE and NODE frames, and its share of the chunks. */
 public interface Pooling {
     /** Of a store that is all there is. */
-    Pooling NONE = (_, _) -> new Alone(Set.of());
+    Pooling NONE = (_, _) -> new Alone(_ -> false);
 
     /** Asked before each mark, with its pieces that are no roots. It may bring the store roots that only others had. */
     Marking beforeMark(Set<ChunkId> expired, EndedJobs ended) throws IOException;
@@ -36,13 +36,14 @@ public interface Pooling {
      * Told before a PIECE frame is appended, or when a store has proved one alone.
      *
      * @param map by which this member's share of it was proved; empty where that is no matter
+     * @param absent the members that its sender had left out
      * @param own whether that was in a session of its client
      */
-    default void keeps(ChunkId piece, String map, boolean own) {}
+    default void keeps(ChunkId piece, String map, Set<String> absent, boolean own) {}
 
     /** What a backup that opens its session now may find here of its client's own. */
     default Sight sight(Instant ordered) {
-        return new Sight(_ -> true, _ -> true);
+        return new Sight(_ -> true, _ -> true, ClientView.StandIn.NONE);
     }
 
     /**
@@ -51,7 +52,8 @@ public interface Pooling {
      * @param pieces the PIECE frames that it may build on
      * @param chunks those below them of which it may learn that they are here
      */
-    record Sight(Predicate<ChunkId> pieces, Predicate<ChunkId> chunks) {}
+    record Sight(
+            Predicate<ChunkId> pieces, Predicate<ChunkId> chunks, ClientView.StandIn standIn) {}
 
     /** False while this member does not know that it has its share, or another one is silent or hurt. */
     default boolean isSound() {
@@ -69,9 +71,10 @@ public interface Pooling {
     /**
      * All that a root reaches must be here, and stays.
      *
-     * @param mayLack PIECE frames of which it may have only a part, from the time of a pool: that part stays
+     * @param mayLack pieces of which it may have only a part, from the time of a pool: that part stays. It may block, and is asked
+     *     only of the pieces of a client of whom something is missing
      */
-    record Alone(Set<ChunkId> mayLack) implements Marking {}
+    record Alone(Predicate<PieceHeader> mayLack) implements Marking {}
 
     /** Not now: this member may not know all roots. */
     record Later(List<String> reasons) implements Marking {}

@@ -57,7 +57,7 @@ public final class ShareProof {
     /**
      * Walks below a root, and pins the nodes and the member's own chunks. For who may know all that the store holds.
      *
-     * @throws StoreException.Corrupt when the root is no NODE, or a PIECE is below it
+     * @throws StoreException.Corrupt when the root is no NODE, or a PIECE is below it; said by the owner of that frame
      */
     public static Answer walk(ChunkId root, ClientView.Frames frames, Question question)
             throws IOException {
@@ -96,8 +96,7 @@ public final class ShareProof {
 
         /** @return the frame's number, or -1 */
         int meet(ChunkId id) throws StoreException.Corrupt {
-            boolean own = question.owns().test(id);
-            int number = own ? looks.needed(id) : looks.ifHere(id);
+            int number = question.owns().test(id) ? looks.needed(id) : looks.ifNode(id);
             if (number < 0) {
                 return -1;
             }
@@ -105,7 +104,7 @@ public final class ShareProof {
             if (kind == FrameKind.PIECE) {
                 throw new StoreException.Corrupt("A manifest refers to PIECE " + id);
             }
-            if ((own || kind == FrameKind.NODE) && frames.number(id) < 0) {
+            if (frames.number(id) < 0) {
                 looks.lost(id);
             } else if (kind == FrameKind.NODE && seen.add(number)) {
                 waiting.add(number);

@@ -25,6 +25,7 @@ class WalkClockTest {
     private final Sealer sealer = Samples.sealer();
     private final List<ChunkId> looked = new ArrayList<>();
     private final List<List<ChunkId>> fetched = new ArrayList<>();
+    private final List<ChunkId> noNodes = new ArrayList<>();
     private long now;
     private long waited;
     private final ClientView.Frames frames =
@@ -35,6 +36,11 @@ class WalkClockTest {
                     looked.add(id);
                     now += number < 0 ? 200 : 230;
                     return number;
+                }
+
+                @Override
+                public boolean mayBeNode(ChunkId id) {
+                    return !noNodes.contains(id);
                 }
 
                 @Override
@@ -148,11 +154,36 @@ class WalkClockTest {
         assertThat(proofs.getFirst()).isEqualTo(proofs.getLast());
     }
 
+    /** It may still have a copy, as after the pool has changed. */
     @Test
-    void aMemberLooksOnceForAnothersChunkAndDoesNotWait() throws Exception {
-        ChunkId guess = guess(true).getFirst();
-        assertThat(prove(naming(List.of(guess)), false)).isEmpty();
-        assertThat(looked).containsOnlyOnce(guess);
+    void aMemberTakesAsLongWhetherOrNotItHasAnothersChunks() throws Exception {
+        List<Long> proofs = new ArrayList<>();
+        List<Long> views = new ArrayList<>();
+        for (boolean held : List.of(true, false)) {
+            Reference root = naming(guess(held));
+            now = 0;
+            assertThat(prove(root, false)).isEmpty();
+            proofs.add(now);
+
+            byte[] piece = Samples.piece(root).frame();
+            frames.appendPiece(piece);
+            var pool = new ClientView.InPool(_ -> true, _ -> false, new ReentrantLock());
+            Pace pace = new Pace(() -> now, due -> now = due);
+            ClientView next =
+                    new ClientView(frames, List.of(Frame.id(piece)), Optional.of(pool), pace);
+            now = 0;
+            assertThat(next.missing(List.of(root.id())).isEmpty()).isTrue();
+            views.add(now);
+        }
+        assertThat(proofs.getFirst()).isEqualTo(proofs.getLast());
+        assertThat(views.getFirst()).isEqualTo(views.getLast());
+    }
+
+    @Test
+    void andNeitherLooksNorWaitsForWhatItKnowsToBeNoNode() throws Exception {
+        noNodes.addAll(guess(true));
+        assertThat(prove(naming(noNodes), false)).isEmpty();
+        assertThat(looked).doesNotContainAnyElementsOf(noNodes);
         assertThat(waited).isZero();
     }
 

@@ -46,6 +46,9 @@ final class ChunkIndex {
     private long bytes;
     private long pendingBytes;
 
+    /** Made when it is first asked, which only a member of a pool does. */
+    private volatile @Nullable NodeFilter nodes;
+
     /** Of each frame that took the place of a damaged one: the number of the first one with its id. */
     private final Map<Integer, Integer> putBack = new ConcurrentHashMap<>();
 
@@ -194,6 +197,10 @@ final class ChunkIndex {
             throw new IllegalStateException("The store has 2^31-1 frames: its index is full");
         }
         tables.add(row);
+        NodeFilter filter = nodes;
+        if (filter != null) {
+            filter.add(row);
+        }
         if (row.kind() == FrameKind.PIECE) {
             pieces.set(size);
         }
@@ -325,6 +332,28 @@ final class ChunkIndex {
      */
     int evenly(ChunkId id) {
         return tables.find(IdWords.of(id), true, n -> !gone(n));
+    }
+
+    /** False for most ids that are no NODE here, and never for one that is. Looks at no chunk. */
+    boolean mayBeNode(ChunkId id) {
+        NodeFilter filter = nodes;
+        return (filter == null ? newFilter() : filter).mayHave(IdWords.of(id));
+    }
+
+    private NodeFilter newFilter() {
+        NodeFilter filter;
+        int before;
+        synchronized (this) {
+            NodeFilter made = nodes;
+            if (made != null) {
+                return made;
+            }
+            filter = new NodeFilter();
+            nodes = filter;
+            before = size;
+        }
+        filter.read(before, this::row);
+        return filter;
     }
 
     /** False when no frame of this id was added since the index had this size. Faster than a look-up. */

@@ -642,6 +642,11 @@ public final class FolderChunkStore implements CollectedStore {
             return number < 0 ? -1 : index.first(number);
         }
 
+        @Override
+        public boolean mayBeNode(ChunkId id) {
+            return index.mayBeNode(id);
+        }
+
         private int durable(ChunkId id) {
             int number = index.evenly(id);
             return number < index.durable() ? number : -1;

@@ -18,6 +18,7 @@ import io.holdfast.chunk.gc.GcPlan;
 import io.holdfast.chunk.gc.GcState;
 import io.holdfast.chunk.gc.PartPieces;
 import io.holdfast.chunk.gc.Reach;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.PolicyResource;
@@ -30,12 +31,16 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Carries out what {@code GcMachine} decides for a folder. Its monitor guards the fates of all frames:
@@ -214,18 +219,13 @@ final class FolderCollector {
             if (marking instanceof Pooling.Shared shared) {
                 reachShare(roots, shared, reached);
             } else if (marking instanceof Pooling.Alone alone) {
-                alone.mayLack().stream()
-                        .mapToInt(index::number)
-                        .filter(n -> n >= 0 && roots.get(n))
-                        .forEach(keptParts::set);
-                roots.andNot(keptParts);
-                Reach.from(roots, n -> children(n, true), reached);
+                keptParts.or(reachWhole(roots, alone.mayLack(), reached));
             } else {
                 throw new IllegalArgumentException("No mark is to be made: " + marking);
             }
             // After the whole pieces, so that what they share with others is checked.
-            Reach.from(keptParts, n -> children(n, false), reached);
-            Reach.from(pinned, n -> children(n, false), reached);
+            Reach.from(keptParts, this::children, reached);
+            Reach.from(pinned, this::children, reached);
         } catch (IOException | RuntimeException e) {
             synchronized (this) {
                 step(new GcEvent.WalkFailed(run));
@@ -251,6 +251,55 @@ final class FolderCollector {
         }
     }
 
+    /**
+     * Walks below the pieces that must be whole: what a missing node refers to is not known, and may be sent again.
+     *
+     * @return the roots that need not be, and are still to be walked
+     */
+    private BitSet reachWhole(BitSet roots, Predicate<PieceHeader> mayLack, BitSet reached)
+            throws IOException {
+        BitSet before = (BitSet) reached.clone();
+        Map<UUID, String> lacking = lacking(roots, reached);
+        BitSet excused = new BitSet();
+        if (!lacking.isEmpty()) {
+            for (int n = roots.nextSetBit(0); n >= 0; n = roots.nextSetBit(n + 1)) {
+                PieceHeader piece = header(n);
+                excused.set(n, lacking.containsKey(piece.record().client()) && mayLack.test(piece));
+            }
+        }
+        if (!excused.isEmpty()) {
+            // Once more: a backup may have its nodes in common with one of these.
+            roots.andNot(excused);
+            reached.and(before);
+            lacking = lacking(roots, reached);
+        }
+        if (!lacking.isEmpty()) {
+            throw new StoreException.Corrupt(lacking.values().iterator().next());
+        }
+        return excused;
+    }
+
+    /** Walks below pieces. @return by client, a refusal that names the first of its pieces that lacks a frame */
+    private Map<UUID, String> lacking(BitSet roots, BitSet reached) throws IOException {
+        Map<UUID, String> lacking = new LinkedHashMap<>();
+        for (int n = roots.nextSetBit(0); n >= 0; n = roots.nextSetBit(n + 1)) {
+            AtomicReference<ChunkId> missing = new AtomicReference<>();
+            Reach.from(n, frame -> children(frame, missing::set), reached);
+            if (missing.get() != null) {
+                CatalogRecord piece = header(n).record();
+                lacking.putIfAbsent(
+                        piece.client(),
+                        "Refused to mark: chunk %s is missing or damaged, and piece %s of client %s needs it. Put it back: holdfast verify --heal; or end the piece: holdfast expire --help"
+                                .formatted(missing.get(), piece.piece(), piece.clientName()));
+            }
+        }
+        return lacking;
+    }
+
+    private PieceHeader header(int number) throws IOException {
+        return PieceHeader.parse(reader.read(index.get(number).id()));
+    }
+
     /** First below the pieces that are not handed over: a node that they share with others keeps all that it names. */
     private void reachShare(BitSet roots, Pooling.Shared shared, BitSet reached)
             throws IOException {
@@ -263,11 +312,11 @@ final class FolderCollector {
                     int now = index.number(index.get(first).id());
                     others.set(now < 0 ? first : now);
                 });
-        Reach.from(others, n -> children(n, false), reached);
+        Reach.from(others, this::children, reached);
         Reach.from(
                 roots,
                 n ->
-                        Arrays.stream(children(n, false))
+                        Arrays.stream(children(n))
                                 .filter(child ->
                                         index.kind(child) != FrameKind.DATA
                                                 || shared.owns().test(index.get(child).id()))
@@ -275,13 +324,12 @@ final class FolderCollector {
                 reached);
     }
 
-    /**
-     * What a frame names.
-     *
-     * @param all whether everything must be held: below a whole piece that stays, what a missing node refers
-     *     to is not known, and may be sent again
-     */
-    private int[] children(int number, boolean all) throws IOException {
+    private int[] children(int number) throws IOException {
+        return children(number, _ -> {});
+    }
+
+    /** What a frame names, as far as it is held; {@code missing} is told of the rest. */
+    private int[] children(int number, Consumer<ChunkId> missing) throws IOException {
         if (index.kind(number) == FrameKind.DATA) {
             return new int[0];
         }
@@ -297,13 +345,8 @@ final class FolderCollector {
             int one = index.number(child);
             if (one >= 0) {
                 numbers[held++] = one;
-            } else if (all) {
-                throw new StoreException.Corrupt(
-                        "Refused to mark: chunk "
-                                + child
-                                + " is missing or damaged, and "
-                                + at.id()
-                                + " needs it. Repair it from the other site, then mark again");
+            } else {
+                missing.accept(child);
             }
         }
         return Arrays.copyOf(numbers, held);
@@ -345,7 +388,7 @@ final class FolderCollector {
                     return delete(ordered);
                 }
             }
-            Reach.from(survivors, n -> children(n, false), spared);
+            Reach.from(survivors, this::children, spared);
         }
     }
 
@@ -516,7 +559,7 @@ final class FolderCollector {
                     fates.requireWanted();
                     int[] children = known.get(n);
                     if (children == null) {
-                        children = damaged.get(n) ? new int[0] : children(n, false);
+                        children = damaged.get(n) ? new int[0] : children(n);
                         if (children.length > 0 && children.length <= room[0]) {
                             room[0] -= children.length + NODE_AS_CHILDREN;
                             known.put(n, children);

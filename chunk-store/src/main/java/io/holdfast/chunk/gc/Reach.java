@@ -6,6 +6,7 @@ import java.util.BitSet;
 import java.util.PrimitiveIterator;
 import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 
 /**
  * What a mark finds: every frame that the roots reach. Two bits per frame, however its nodes name each other;
@@ -28,14 +29,18 @@ public final class Reach {
 
     /** Adds to {@code reached} all that {@code roots} reach, themselves included. */
     public static void from(BitSet roots, Graph graph, BitSet reached) throws IOException {
-        walk(
-                roots.stream().iterator(),
-                graph,
-                frame -> {
-                    boolean isNew = !reached.get(frame);
-                    reached.set(frame);
-                    return isNew;
-                });
+        walk(roots.stream().iterator(), graph, frame -> add(frame, reached));
+    }
+
+    /** The same of one root. */
+    public static void from(int root, Graph graph, BitSet reached) throws IOException {
+        walk(IntStream.of(root).iterator(), graph, frame -> add(frame, reached));
+    }
+
+    private static boolean add(int frame, BitSet reached) {
+        boolean isNew = !reached.get(frame);
+        reached.set(frame);
+        return isNew;
     }
 
     /** The same for a walk that sees a small part of the store. */

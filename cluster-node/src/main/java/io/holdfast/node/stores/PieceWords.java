@@ -7,10 +7,13 @@ import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.node.record.Catalogs;
+import io.holdfast.replication.pool.PoolRecord;
 import io.holdfast.replication.pool.PoolRecord.Word;
 import io.holdfast.replication.state.ClusterState;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
@@ -58,6 +61,22 @@ final class PieceWords {
     boolean isRevoked(ClusterState state, PieceHeader piece) {
         return revoked.of(state, ClusterState::revokedSince)
                 .test(piece.record().client(), piece.record().backupTimeMicros());
+    }
+
+    /** See {@link PoolRecord#unendable}. */
+    Set<ChunkId> unendable(ClusterState state, Instant now) {
+        BiPredicate<UUID, Long> since = revoked.of(state, ClusterState::revokedSince);
+        return state.jobs().stream()
+                .filter(job ->
+                        job.row()
+                                .filter(row -> since.test(row.client(), row.backupTimeMicros()))
+                                .filter(row ->
+                                        PoolRecord.Ended.isLocked(row, now)
+                                                || state.holdOn(row.piece(), row.client())
+                                                        .isPresent())
+                                .isPresent())
+                .flatMap(job -> job.pieceHeader().stream())
+                .collect(Collectors.toSet());
     }
 
     Map<ChunkId, UUID> givenUp(ClusterState state) {

@@ -248,6 +248,16 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
     }
 
     @Override
+    public boolean isHeld(PieceHeader piece) {
+        return record.get().holdOn(piece.record().piece(), piece.record().client()).isPresent();
+    }
+
+    @Override
+    public Set<ChunkId> unendable() {
+        return words.unendable(record.get(), clock.instant());
+    }
+
+    @Override
     public Map<ChunkId, UUID> givenUp() {
         return words.givenUp(record.get());
     }

@@ -10,13 +10,17 @@ import io.holdfast.node.record.Catalogs;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.replication.pool.PoolRecord.Word;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Endpoint;
 import java.lang.ref.Reference;
 import java.lang.ref.WeakReference;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class PieceWordsTest {
@@ -60,5 +64,25 @@ class PieceWordsTest {
         assertThat(PieceWords.of(new Catalogs<>(rows, silent, 2), other)).isEqualTo(Word.UNKNOWN);
         assertThat(PieceWords.of(new Catalogs<>(List.of(), Map.of(), 0), other))
                 .isEqualTo(Word.UNKNOWN);
+    }
+
+    @Test
+    void aPieceIsUnendableWhenItsClientIsRevokedAndAHoldKeepsIt() {
+        PieceWords words = new PieceWords(_ -> new Catalogs<>(List.of(), Map.of(), 0));
+        TestCluster cluster = TestCluster.create();
+        JobRecord held = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
+        var _ = cluster.complete(cluster.backup(TestCluster.CRIT, 2));
+        cluster.apply(
+                new Command.HoldAdd(
+                        new UUID(8, 8),
+                        held.row().map(row -> row.piece()),
+                        Optional.empty(),
+                        "ada",
+                        "case"));
+        assertThat(words.unendable(cluster.state(), Instant.EPOCH)).isEmpty();
+
+        cluster.apply(cluster.pass(Duration.ofHours(1)).revocation(TestCluster.CRIT));
+        assertThat(words.unendable(cluster.state(), Instant.EPOCH))
+                .containsExactly(held.pieceHeader().orElseThrow());
     }
 }

@@ -20,6 +20,7 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Pooling;
 import io.holdfast.chunk.ShareProof;
 import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolResource;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -85,11 +86,19 @@ final class Commits {
                 || purpose == Purpose.REPLICATE && !ticket.getPool().isEmpty();
     }
 
-    /** Ends a new session that would write where it must not. Afterwards, so that nobody counts no writers while one comes in. */
-    void admit(Sessions.Session session) {
+    /**
+     * Ends a new session that would write where it must not, or a client's at a store that has left its pool: that has a part of each
+     * piece, and would tell which. Afterwards, so that nobody counts no writers while one comes in.
+     *
+     * @param ticket as it was signed: a client need not send its map
+     */
+    void admit(Sessions.Session session, TicketBody ticket) {
+        boolean single = ticket.getPool().isEmpty() && session.ticket.getPool().isEmpty();
         try {
             if (writes(session.purpose, session.ticket)) {
-                requireStaying(session);
+                require(this::stays, single);
+            } else if (session.purpose == Purpose.RESTORE) {
+                require(pool -> pool.member(self).isPresent(), single);
             }
         } catch (StatusRuntimeException e) {
             sessions.close(session.id, session.peer);
@@ -97,14 +106,13 @@ final class Commits {
         }
     }
 
-    private void requireStaying(Sessions.Session session) {
-        boolean stays =
-                seat.pool()
-                        .map(pool ->
-                                pool.map().nodes().contains(self)
-                                        || pool.goal().nodes().contains(self))
-                        .orElse(session.ticket.getPool().isEmpty());
-        if (!stays) {
+    private boolean stays(PoolResource pool) {
+        return pool.map().nodes().contains(self) || pool.goal().nodes().contains(self);
+    }
+
+    /** @param single whether it will do that this storage knows of no pool */
+    private void require(Predicate<PoolResource> place, boolean single) {
+        if (!seat.pool().map(place::test).orElse(single)) {
             throw Errors.status(
                     ErrorDetail.Code.UNAVAILABLE,
                     "Storage " + self + " leaves its pool, or has not heard of it yet",
@@ -184,16 +192,16 @@ final class Commits {
                     "Only a pool proves a piece without keeping it", "Correct the sender");
         }
         if (!writes(session.purpose, session.ticket)) {
-            requireStaying(session);
+            require(this::stays, true);
         }
         byte[] frame = request.getFrame().toByteArray();
         boolean own = session.purpose == Purpose.BACKUP;
         if (!own) {
-            pooling.get().keeps(piece.id(), "", false);
+            pooling.get().keeps(piece.id(), "", Set.of(), false);
         }
         List<ChunkId> missing = inTurn(session, store -> proofs.commit(store, frame));
         if (own && missing.isEmpty()) {
-            pooling.get().keeps(piece.id(), "", true);
+            pooling.get().keeps(piece.id(), "", Set.of(), true);
         }
         return CommitPieceReply.newBuilder().setMissing(Wire.bytes(missing)).build();
     }
@@ -239,7 +247,11 @@ final class Commits {
         }
         if (request.getKeep()) {
             pooling.get()
-                    .keeps(piece.id(), session.ticket.getPool(), session.purpose == Purpose.BACKUP);
+                    .keeps(
+                            piece.id(),
+                            session.ticket.getPool(),
+                            Set.copyOf(request.getAbsentList()),
+                            session.purpose == Purpose.BACKUP);
             session.store.keep(request.getFrame().toByteArray());
             return ProveShareReply.getDefaultInstance();
         }

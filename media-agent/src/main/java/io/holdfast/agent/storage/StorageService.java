@@ -529,7 +529,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                                     ? Optional.of(
                                             new ClientView.InPool(
                                                     _ -> true,
-                                                    _ -> true,
+                                                    _ -> !ticket.getNamesOnly(),
                                                     reading.of(ticket.getAgent())))
                                     : Optional.empty());
             default -> {
@@ -554,6 +554,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         return new ClientView.InPool(
                 piece -> piece.part() || !ticket.getJob().equals(Wire.bytes(piece.job())),
                 sight.chunks(),
+                sight.standIn(),
                 reading.of(ticket.getAgent()));
     }
 
@@ -592,7 +593,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         purpose,
                         accepted.operation(),
                         commits.routed(ticket, purpose, request.getPool()));
-        commits.admit(session);
+        commits.admit(session, ticket);
         return OpenSessionReply.newBuilder()
                 .setSession(Wire.bytes(session.id))
                 .setStoreIncarnation(Wire.bytes(store.incarnation()))

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The pieces of which one pass could not get a member's share, and what they hold up. None holds up deletion: the member does not
+ * The pieces of which the last try could not get a member's share, and what they hold up. None holds up deletion: the member does not
  * say that it has its share, so everybody keeps all that they have of it. For one thread.
  */
 final class Arrears {
@@ -35,7 +35,12 @@ final class Arrears {
                 false,
                 "has no room for its share of %s, who is revoked"
                         + KEPT
-                        + ", or end such pieces: holdfast expire --help");
+                        + ", or end such pieces: holdfast expire --help"),
+        UNENDABLE(
+                false,
+                "has no room for its share of %s, who is revoked; a lock or a hold keeps that"
+                        + KEPT
+                        + ". A member that is to leave waits for it; to go on without, stop who leaves: such pieces then need the other site");
 
         /** Whether a backup that somebody counts on may not be whole. */
         final boolean hurts;
@@ -68,9 +73,6 @@ final class Arrears {
     private final Map<Kind, PieceHeader> first = new EnumMap<>(Kind.class);
     private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
 
-    /** Whether a revoked client's piece is put off that an operator could end. */
-    private boolean endable;
-
     Arrears(String self, PoolRecord record, PoolResource pool, Instant now) {
         this.now = now;
         this.self = self;
@@ -79,19 +81,22 @@ final class Arrears {
         this.givenUp = record.givenUp().keySet();
     }
 
-    /** Whether somebody may count on a piece. */
-    boolean counts(PieceHeader piece) {
-        return !givenUp.contains(piece.id()) && record.wordOn(piece) != PoolRecord.Word.NOBODYS;
-    }
-
     /** Nobody has given some of its frames. */
     void lacks(PieceHeader piece) {
-        note(piece, counts(piece) ? Kind.LOST : Kind.NOBODYS);
+        note(piece, record.counts(piece) ? Kind.LOST : Kind.NOBODYS);
     }
 
     /** Its client has no room here. */
     void putOff(PieceHeader piece) {
-        note(piece, record.isRevoked(piece) ? Kind.REVOKED : Kind.NO_ROOM);
+        if (!record.isRevoked(piece)) {
+            note(piece, Kind.NO_ROOM);
+        } else if (!record.counts(piece)) {
+            note(piece, Kind.NOBODYS);
+        } else if (PoolRecord.Ended.isLocked(piece.record(), now) || record.isHeld(piece)) {
+            note(piece, Kind.UNENDABLE);
+        } else {
+            note(piece, Kind.REVOKED);
+        }
     }
 
     private void note(PieceHeader piece, Kind why) {
@@ -99,8 +104,12 @@ final class Arrears {
         if (noted.add(piece.id())) {
             first.putIfAbsent(kind, piece);
             counts.merge(kind, 1, Integer::sum);
-            endable |= kind == Kind.REVOKED && !PoolRecord.Ended.isLocked(piece, now);
         }
+    }
+
+    /** Whether a piece is one of them. */
+    boolean has(ChunkId piece) {
+        return noted.contains(piece);
     }
 
     /** Whether it is no news that this member has not got a piece. */
@@ -110,7 +119,7 @@ final class Arrears {
 
     /**
      * Who leaves may have the only chunks of a piece: one that was put off, or that lacks some while a member is silent. And who
-     * joins without room for a client is too small for its next backup. Nobody can end a piece under a lock; so for a revoked client's, a
+     * joins without room for a client is too small for its next backup. Nobody can end a piece under a lock or a hold; so for a revoked client's, a
      * member that is taken out while it is silent counts as lost.
      *
      * @param everybody whether all members have answered
@@ -119,14 +128,11 @@ final class Arrears {
     Told told(boolean everybody, boolean leaverAnswers) {
         boolean parting = !pool.goal().members().containsAll(pool.members());
         boolean bars =
-                has(Kind.LOST) && !everybody
-                        || has(Kind.NO_ROOM) && (parting || pool.isJoining(self))
-                        || has(Kind.REVOKED) && parting && (endable || leaverAnswers);
+                first.containsKey(Kind.LOST) && !everybody
+                        || first.containsKey(Kind.NO_ROOM) && (parting || pool.isJoining(self))
+                        || first.containsKey(Kind.REVOKED) && parting
+                        || first.containsKey(Kind.UNENDABLE) && parting && leaverAnswers;
         return new Told(sentences(true), sentences(false), bars && !pool.state().equals("steady"));
-    }
-
-    private boolean has(Kind kind) {
-        return first.containsKey(kind);
     }
 
     private List<String> sentences(boolean hurting) {

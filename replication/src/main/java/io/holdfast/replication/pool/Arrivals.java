@@ -6,6 +6,7 @@ import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Pooling;
+import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,6 +15,7 @@ import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 
@@ -21,7 +23,7 @@ import java.util.function.Predicate;
  * On which of its client's pieces a backup may build at one member. A thief seals guesses at others' files into a piece. A
  * member gets its share of that sooner where it has them already; and of a piece that nobody levels, a new owner has just
  * those. So a backup sees a piece only where the client itself has sent the share, or that was fetched before the backup was
- * ordered.
+ * ordered; and below it, only that share.
  *
  * <p>In memory. Of a piece that is not remembered, a whole one counts as old, and a part as another map's. Thread-safe.
  */
@@ -31,11 +33,20 @@ final class Arrivals {
     /**
      * @param map by which this member's share was proved; empty for any
      * @param own whether the client has sent that
-     * @param level since when it has its share by the newest map
+     * @param absent for whom it has stood in then
+     * @param generation of its store then: with the next, what it had for them may be gone
      */
-    private record Arrival(String map, boolean own, Instant level) {}
+    private record Proof(String map, boolean own, Set<String> absent, long generation) {
+        static final Proof NONE = new Proof("", false, Set.of(), 0);
+    }
 
-    private static final Arrival OLD = new Arrival("", false, Instant.MIN);
+    /**
+     * @param level since when it has its share
+     * @param next the map of that share, where senders did not go by it yet; else empty
+     */
+    private record Arrival(Proof proof, Instant level, String next) {}
+
+    private static final Arrival OLD = new Arrival(Proof.NONE, Instant.MIN, "");
 
     private final ChunkStore store;
     private final PoolRecord record;
@@ -49,27 +60,61 @@ final class Arrivals {
     }
 
     /** See {@link Pooling#keeps}. */
-    void keeps(ChunkId piece, String map, boolean own) {
+    void keeps(ChunkId piece, String map, Set<String> absent, boolean own) {
         Optional<PoolResource> pool = record.pool();
         if (pool.isEmpty() || !own && store.frames(UUID.randomUUID()).find(piece) >= 0) {
             return;
         }
         boolean level = map.isEmpty() || map.equals(pool.get().goal().print());
-        Arrival arrival = new Arrival(map.intern(), own, level ? clock.instant() : Instant.MAX);
-        synchronized (this) {
-            latest.putLast(piece, arrival);
-            if (latest.size() > MOST) {
-                latest.pollFirstEntry();
-            }
+        Proof proof = new Proof(map.intern(), own, absent, generation());
+        put(piece, new Arrival(proof, level ? clock.instant() : Instant.MAX, next(pool.get())));
+    }
+
+    private static String next(PoolResource pool) {
+        return pool.next().map(map -> map.print().intern()).orElse("");
+    }
+
+    private long generation() {
+        return store.frames(UUID.randomUUID()).generation();
+    }
+
+    private synchronized void put(ChunkId piece, Arrival arrival) {
+        latest.putLast(piece, arrival);
+        if (latest.size() > MOST) {
+            latest.pollFirstEntry();
         }
     }
 
-    /** This member has fetched its share of a piece in its log. */
-    synchronized void levelled(ChunkId piece) {
+    /** This member has fetched its share of a piece in its log, by the goal of this pool. */
+    synchronized void levelled(ChunkId piece, PoolResource pool) {
         Arrival was = of(piece);
         if (was.level().equals(Instant.MAX)) {
-            latest.put(piece, new Arrival(was.map(), was.own(), clock.instant()));
+            put(piece, new Arrival(was.proof(), clock.instant(), next(pool)));
+        } else if (!was.next().isEmpty() && !was.next().equals(next(pool))) {
+            put(
+                    piece,
+                    was.next().equals(pool.map().print())
+                            ? new Arrival(was.proof(), was.level(), "")
+                            : new Arrival(was.proof(), clock.instant(), next(pool)));
         }
+    }
+
+    /** It has not got its share of a whole piece in its log. What it had of it as a single store, it may have handed over. */
+    synchronized void lacks(ChunkId piece) {
+        Proof proof = of(piece).proof();
+        put(piece, new Arrival(proof.map().isEmpty() ? Proof.NONE : proof, Instant.MAX, ""));
+    }
+
+    /** The pieces for which their client has sent this member all that it takes while these are silent, and that is still here. */
+    Predicate<ChunkId> stoodIn(PoolMap map, Set<String> silent) {
+        String print = map.print();
+        return id -> {
+            Proof proof = of(id).proof();
+            return proof.own()
+                    && proof.absent().containsAll(silent)
+                    && proof.map().equals(print)
+                    && proof.generation() == generation();
+        };
     }
 
     private synchronized Arrival of(ChunkId piece) {
@@ -80,20 +125,22 @@ final class Arrivals {
      * The pieces for a session that begins now. None that is nobody's or has expired: the session would pin it here, while the
      * others sweep their shares. And one that they have swept is whole again just where somebody else has its chunks.
      *
+     * @param pool as it is for that session
      * @param skipped those of which this member has not fetched its share
      */
-    Predicate<ChunkId> seenBy(Instant ordered, Predicate<ChunkId> skipped) {
-        Optional<String> map = record.pool().map(pool -> pool.map().print());
-        if (map.isEmpty()) {
-            return _ -> true;
-        }
+    Predicate<ChunkId> seenBy(PoolResource pool, Instant ordered, Predicate<ChunkId> skipped) {
+        String map = pool.map().print();
         return id -> {
             Arrival arrival = of(id);
-            boolean sent =
-                    arrival.own() && (arrival.map().isEmpty() || arrival.map().equals(map.get()));
+            Proof proof = arrival.proof();
+            boolean sent = proof.own() && (proof.map().isEmpty() || proof.map().equals(map));
+            boolean fetched =
+                    !arrival.level().isAfter(ordered)
+                            && (arrival.next().isEmpty() || arrival.next().equals(map))
+                            && !skipped.test(id);
             // Before anything is read: one that has just come takes no longer than one that has
             // not.
-            if (!sent && (arrival.level().isAfter(ordered) || skipped.test(id))) {
+            if (!sent && !fetched) {
                 return false;
             }
             return header(id)

@@ -194,7 +194,7 @@ final class Fetching implements AutoCloseable {
                 // here before.
                 fetchBelow(piece);
                 requireRoom();
-                store.pooling().keeps(piece.id(), "", false);
+                store.pooling().keeps(piece.id(), "", Set.of(), false);
                 frames.appendPiece(piece.frame());
                 share.sent(1, piece.frame().length);
             }

@@ -29,6 +29,11 @@ record Found(
         return new Found(of, LogPosition.START, Set.of(), false, 0, why, Arrears.Told.NONE);
     }
 
+    /** Whether the next pass must look at everything. Else it tries the pieces in arrears again, and no others. */
+    boolean isToRepeat() {
+        return !problem.isEmpty() || arrears.barsChange();
+    }
+
     /** What is left to do, for people. */
     List<String> trouble() {
         return Stream.concat(hurts().stream(), arrears.notes().stream()).toList();

@@ -5,6 +5,7 @@ import io.holdfast.agent.storage.Answers;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.CollectedStore;
 import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.PieceHeader;
@@ -35,6 +36,7 @@ import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,9 +53,7 @@ import org.slf4j.LoggerFactory;
 public final class Leveller implements Pooling, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Leveller.class);
 
-    /** After a pass that has failed, it rests for so many times as long as that took, but no longer than {@link #MOST_REST}. */
-    private static final int RESTS = 4;
-
+    /** After a pass that must be repeated, it rests {@link Passes#RESTS} times as long as that took, but no longer than this. */
     private static final Duration MOST_REST = Duration.ofMinutes(1);
 
     /** So many questions in a row a member has not answered before people are told. */
@@ -111,7 +111,9 @@ public final class Leveller implements Pooling, AutoCloseable {
             LongSupplier nanos) {
         this.near = new Sources(this::others, nanos);
         this.arrivals = new Arrivals(store, record, clock);
-        this.passes = new Passes(self, store, record, dial, arrivals, this::listen, this::isSilent);
+        this.passes =
+                new Passes(
+                        self, store, record, dial, arrivals, this::listen, this::isSilent, nanos);
         this.self = self;
         this.store = store;
         this.record = record;
@@ -258,20 +260,28 @@ public final class Leveller implements Pooling, AutoCloseable {
     }
 
     @Override
-    public void keeps(ChunkId piece, String map, boolean own) {
-        arrivals.keeps(piece, map, own);
+    public void keeps(ChunkId piece, String map, Set<String> absent, boolean own) {
+        arrivals.keeps(piece, map, absent, own);
     }
 
-    /** A chunk is told of where this member owns it, or stands in. */
+    /** A chunk is told of where this member owns it; or stands in, and the client itself has sent it here. */
     @Override
     public Sight sight(Instant ordered) {
-        Optional<PoolMap> map = pool().map(PoolResource::map);
+        Optional<PoolResource> pool = record.pool();
+        if (pool.isEmpty()) {
+            return Pooling.super.sight(ordered);
+        }
+        PoolMap map = pool.get().map();
+        Set<String> silent =
+                map.nodes().stream().filter(this::isSilent).collect(Collectors.toSet());
         return new Sight(
-                arrivals.seenBy(ordered, this::lacksShareOf),
-                chunk ->
-                        map.map(by -> by.owner(chunk.prefix(), Set.of()).node())
-                                .map(owner -> owner.equals(self) || isSilent(owner))
-                                .orElse(true));
+                arrivals.seenBy(pool.get(), ordered, this::lacksShareOf),
+                chunk -> map.isOwner(self, chunk.prefix()),
+                silent.isEmpty()
+                        ? ClientView.StandIn.NONE
+                        : new ClientView.StandIn(
+                                arrivals.stoodIn(map, silent),
+                                chunk -> map.owner(chunk.prefix(), silent).node().equals(self)));
     }
 
     /** The PIECE frames of which it should have a share by now: those that the record names, and older ones that it has. */
@@ -292,18 +302,18 @@ public final class Leveller implements Pooling, AutoCloseable {
         if (!record.isRead()) {
             return new Later(List.of("its node, which has not read the record yet"));
         }
+        PoolRecord.Ended over = new PoolRecord.Ended(expired, ended);
         Optional<PoolResource> known = pool();
         if (known.isEmpty()) {
             return record.pool().filter(pool -> pool.member(self).isEmpty()).isPresent()
                     ? new Later(List.of("this storage has left its pool"))
-                    : new Alone(record.pool().isPresent() ? record.givenUp().keySet() : Set.of());
+                    : new Alone(piece -> record.pool().isPresent() && mayLack(piece, over));
         }
         PoolResource pool = known.get();
         List<String> reasons = PoolStanding.unsettled(pool, withOwn(listen(pool)));
         if (!reasons.isEmpty()) {
             return new Later(reasons);
         }
-        PoolRecord.Ended over = new PoolRecord.Ended(expired, ended);
         Map<ChunkId, Integer> confirmed = new HashMap<>();
         FrameSet kept = new FrameSet();
         String mark = PoolStanding.mark(pool);
@@ -348,6 +358,13 @@ public final class Leveller implements Pooling, AutoCloseable {
         return new Shared(share(pool), confirmed.keySet(), kept);
     }
 
+    /** The pieces for which a member may have left without handing over its share. */
+    private boolean mayLack(PieceHeader piece, PoolRecord.Ended over) {
+        return !over.wants(piece, clock.instant())
+                || record.isRevoked(piece)
+                || !record.counts(piece);
+    }
+
     /** From the others, or else from the other site. That it lacks chunks of a piece in arrears is no news. */
     private Fetching fetching(
             PoolResource pool, Predicate<PieceHeader> wanted, FrameSet seen, Arrears arrears) {
@@ -355,7 +372,7 @@ public final class Leveller implements Pooling, AutoCloseable {
                 piece -> {
                     if (!healing
                             && !result.skipped().contains(piece.id())
-                            && arrears.counts(piece)) {
+                            && record.counts(piece)) {
                         healing = true;
                     }
                 };
@@ -390,12 +407,15 @@ public final class Leveller implements Pooling, AutoCloseable {
                     () -> {
                         long began = System.nanoTime();
                         return pass()
+                                        || !result.isToRepeat()
+                                                && pool().filter(Passes::isSteady).isPresent()
                                 ? pause.get()
                                 : pause.get()
                                         .plusNanos(
                                                 Math.min(
                                                         MOST_REST.toNanos(),
-                                                        RESTS * (System.nanoTime() - began)));
+                                                        Passes.RESTS
+                                                                * (System.nanoTime() - began)));
                     });
         }
     }
@@ -437,7 +457,7 @@ public final class Leveller implements Pooling, AutoCloseable {
         String mark = PoolStanding.mark(pool);
         Found before = result;
         if (!before.pool().equals(mark)
-                || !before.trouble().isEmpty()
+                || before.isToRepeat()
                 || lookAgain
                 || hasNewDamage(before)) {
             lookAgain = false;
@@ -446,7 +466,7 @@ public final class Leveller implements Pooling, AutoCloseable {
         }
 
         Found now;
-        Arrears arrears = new Arrears(self, record, pool, clock.instant());
+        Arrears arrears = passes.begin(pool, clock.instant());
         try (Fetching fetching =
                 fetching(
                         pool,

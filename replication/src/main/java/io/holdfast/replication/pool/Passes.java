@@ -1,5 +1,8 @@
 package io.holdfast.replication.pool;
 
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
+import com.google.common.collect.Sets;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
@@ -10,6 +13,7 @@ import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,13 +24,20 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The passes of a {@link Leveller}, and what one remembers for the next: how far the others' pieces were listed. For one thread. */
+/** The passes of a {@link Leveller}, and what one remembers for the next: how far the others' pieces were listed, and which are in arrears. For one thread. */
 final class Passes {
     private static final Logger LOG = LoggerFactory.getLogger(Leveller.class);
+
+    /** A client can keep a piece in arrears for ever. So after a long try, there is none for so many times as long. */
+    static final int RESTS = 4;
+
+    private static final Duration LONG_TRY = Duration.ofSeconds(1);
 
     /** So often the record is searched for pieces that no member has. */
     private static final Duration PROVE_EVERY = Duration.ofMinutes(1);
@@ -42,6 +53,20 @@ final class Passes {
     private final Function<PoolResource, Map<String, PoolStanding>> listen;
     private final Predicate<String> isSilent;
     private final Map<String, MemberClient.Cursor> cursors = new HashMap<>();
+
+    /** By member: its pieces that were put off, and that its cursor has passed. */
+    private final Map<String, List<ChunkId>> putOff = new HashMap<>();
+
+    private final LongSupplier nanos;
+    private @Nullable Arrears lastTry;
+    private long nextTry;
+
+    /** Whether this pass tries the pieces in arrears again. */
+    private boolean trying;
+
+    /** The time that they have taken of it. */
+    private long tried;
+
     private long seenAt;
     private long provenAt = System.nanoTime() - PROVE_EVERY.toNanos();
 
@@ -53,7 +78,9 @@ final class Passes {
             Function<PoolMap.Member, MemberClient> dial,
             Arrivals arrivals,
             Function<PoolResource, Map<String, PoolStanding>> listen,
-            Predicate<String> isSilent) {
+            Predicate<String> isSilent,
+            LongSupplier nanos) {
+        this.nanos = nanos;
         this.self = self;
         this.store = store;
         this.record = record;
@@ -67,6 +94,22 @@ final class Passes {
     void forget() {
         cursors.clear();
         seen.clear();
+        putOff.clear();
+        lastTry = null;
+    }
+
+    static boolean isSteady(PoolResource pool) {
+        return pool.state().equals("steady");
+    }
+
+    /** Begins a pass. @return where it notes its arrears; with those of the last try, unless another one is due */
+    Arrears begin(PoolResource pool, Instant now) {
+        Arrears last = lastTry;
+        trying = last == null || !isSteady(pool) || nanos.getAsLong() - nextTry >= 0;
+        tried = 0;
+        Arrears arrears = last == null || trying ? new Arrears(self, record, pool, now) : last;
+        lastTry = arrears;
+        return arrears;
     }
 
     /**
@@ -97,7 +140,9 @@ final class Passes {
                 || !pool.leaving().isEmpty()
                 || System.nanoTime() - provenAt > PROVE_EVERY.toNanos()) {
             provenAt = System.nanoTime();
-            proven = parting ? record.stored() : record.proven();
+            proven =
+                    Sets.difference(
+                            parting ? record.stored() : record.proven(), record.unendable());
         }
         // In this order: who is quiet has part in no piece that is not listed afterwards.
         Map<String, PoolStanding> leavers =
@@ -112,6 +157,7 @@ final class Passes {
                 continue;
             }
             boolean all = !cursors.containsKey(member.node());
+            Set<ChunkId> held = heldPutOff();
             long fetched = fetching.fetched;
             boolean answered =
                     pull(
@@ -119,7 +165,8 @@ final class Passes {
                             fetching,
                             all,
                             first && pool.isJoining(self) ? listed::addAll : _ -> {});
-            again |= all && fetching.fetched > fetched;
+            // Nodes may have come below a piece that was walked before.
+            again |= all && fetching.fetched > fetched || !heldPutOff().containsAll(held);
             everybody &= answered;
             if (answered) {
                 answering.add(member.node());
@@ -144,7 +191,11 @@ final class Passes {
                         pool,
                         again ? Found.NONE : before,
                         fetching,
+                        arrears,
                         first && everybody && pool.isJoining(self) ? listed::contains : _ -> true);
+        if (trying) {
+            nextTry = nanos.getAsLong() + (tried > LONG_TRY.toNanos() ? RESTS * tried : 0);
+        }
         if (!walked.problem().isEmpty()) {
             return walked;
         }
@@ -176,6 +227,17 @@ final class Passes {
                 damage,
                 "",
                 arrears.told(everybody, leaverAnswers));
+    }
+
+    /** Pieces that this member has, and of which it may lack nodes. */
+    private Set<ChunkId> heldPutOff() throws IOException {
+        Set<ChunkId> held = new HashSet<>();
+        for (ChunkId piece : Iterables.concat(putOff.values())) {
+            if (store.holds(piece)) {
+                held.add(piece);
+            }
+        }
+        return held;
     }
 
     /** Takes its share of {@link PoolRecord#spare} pieces, as far as members give it: they may have been swept in part. */
@@ -216,15 +278,25 @@ final class Passes {
             return false;
         }
         MemberClient client = dial.apply(member);
+        List<ChunkId> before = all ? List.of() : putOff.getOrDefault(member.node(), List.of());
+        List<ChunkId> left = new ArrayList<>(trying ? List.of() : before);
         try {
+            if (trying) {
+                long began = nanos.getAsLong();
+                for (List<ChunkId> some : Lists.partition(before, MemberClient.MAX_PIECES)) {
+                    left.addAll(fetching.pull(client, some, true));
+                }
+                tried += nanos.getAsLong() - began;
+            }
             cursors.put(
                     member.node(),
                     client.pages(
                             cursors.get(member.node()),
                             page -> {
                                 listed.accept(page.pieces());
-                                fetching.pull(client, page.pieces(), all);
+                                left.addAll(fetching.pull(client, page.pieces(), all));
                             }));
+            putOff.put(member.node(), left);
             return true;
         } catch (RemoteException e) {
             LOG.debug("Storage {} is asked again: {}", member.node(), e.getMessage());
@@ -233,18 +305,24 @@ final class Passes {
         }
     }
 
-    /** Completes the pieces that have come since, and those that were not wanted then. */
+    /** Completes the pieces that have come since, those that were not wanted then, and those in arrears when that is due. */
     private Found walk(
-            PoolResource pool, Found before, Fetching fetching, Predicate<ChunkId> isOfPool)
+            PoolResource pool,
+            Found before,
+            Fetching fetching,
+            Arrears arrears,
+            Predicate<ChunkId> isOfPool)
             throws IOException {
         String mark = PoolStanding.mark(pool);
         List<ChunkStore.Tailed> fresh = store.pieces(before.through(), Integer.MAX_VALUE);
         List<ChunkId> pieces = new ArrayList<>();
         fresh.forEach(piece -> pieces.add(piece.id()));
-        if (!fresh.isEmpty()) {
+        boolean all = !fresh.isEmpty() || trying && !before.trouble().isEmpty();
+        if (all) {
             pieces.addAll(before.skipped());
         }
-        Set<ChunkId> skipped = new HashSet<>(fresh.isEmpty() ? before.skipped() : Set.of());
+        Set<ChunkId> skipped = new HashSet<>(all ? Set.of() : before.skipped());
+        skipped.addAll(heldPutOff());
 
         for (ChunkId id : pieces) {
             Optional<PieceHeader> piece = fetching.wanted(id);
@@ -261,10 +339,13 @@ final class Passes {
                                 + piece.get().record().piece()
                                 + ", which the pool has not. Who joins needs an empty store: move its folder away, then: holdfast storage give-up --help");
             }
-            if (fetching.complete(piece.get())) {
-                arrivals.levelled(id);
+            long began = nanos.getAsLong();
+            if (!arrears.has(id) && fetching.complete(piece.get())) {
+                arrivals.levelled(id, pool);
             } else {
                 skipped.add(id);
+                arrivals.lacks(id);
+                tried += before.skipped().contains(id) ? nanos.getAsLong() - began : 0;
             }
         }
         if (fetching.lackingNodes > 0) {

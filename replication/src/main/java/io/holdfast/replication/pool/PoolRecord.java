@@ -5,6 +5,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.gc.EndedJobs;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.PoolResource;
@@ -55,6 +56,23 @@ public interface PoolRecord {
     /** The PIECE frames of revoked clients that an operator has ended, while that can be taken back; each with its client. */
     Map<ChunkId, UUID> givenUp();
 
+    /** Whether a hold keeps a piece. */
+    default boolean isHeld(PieceHeader piece) {
+        return false;
+    }
+
+    /** Of the PIECE frames that the record names: those of revoked clients that nobody can end, because of a lock or a hold. */
+    default Set<ChunkId> unendable() {
+        return Set.of();
+    }
+
+    /** Whether somebody may count on a whole piece as a backup. Blocks as {@link #wordOn} does. */
+    default boolean counts(PieceHeader piece) {
+        return !givenUp().containsKey(piece.id())
+                && !ended().jobs().disown(piece.job(), piece.id())
+                && wordOn(piece) != Word.NOBODYS;
+    }
+
     /** At whose cost a piece is fetched. A thief's flood has taken the room of his client's earlier backups, too: once it is given up, they count apart. */
     default UUID payer(PieceHeader piece) {
         UUID client = piece.record().client();
@@ -84,7 +102,7 @@ public interface PoolRecord {
         /** Whether a member is to have a piece. A part is of use only where it was made; a lock outlasts any expiry. */
         boolean wants(PieceHeader piece, Instant now) {
             return !piece.part()
-                    && (isLocked(piece, now)
+                    && (isLocked(piece.record(), now)
                             || !expired.contains(piece.id())
                                     && !jobs.disown(piece.job(), piece.id()));
         }
@@ -104,15 +122,16 @@ public interface PoolRecord {
             return pieces;
         }
 
-        static boolean isLocked(PieceHeader piece, Instant now) {
+        /** Whether a lock keeps a piece, by the time at which it was ordered. */
+        public static boolean isLocked(CatalogRecord piece, Instant now) {
             Duration lock;
             try {
-                lock = PolicyResource.lock(piece.record().optional());
+                lock = PolicyResource.lock(piece.optional());
             } catch (FormatException e) {
                 lock = PolicyResource.MAX_LOCK;
             }
             return !lock.isZero()
-                    && piece.record().backupTimeMicros()
+                    && piece.backupTimeMicros()
                             > ChronoUnit.MICROS.between(Instant.EPOCH, now.minus(lock));
         }
     }

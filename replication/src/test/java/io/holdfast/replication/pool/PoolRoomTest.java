@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -165,6 +166,63 @@ class PoolRoomTest {
         pool.settle();
         assertThat(b.leveller.lacksShareOf(header)).isFalse();
         assertThat(pool.holds(locked)).isTrue();
+    }
+
+    @Test
+    void soDoesOneUnderAHoldAndStatusSaysHowToGoOn() throws IOException {
+        b.diskBytes = 0;
+        pool.held.add(withoutB(TestFrames.ofAnother(2, 30, 100)));
+        pool.settle();
+        b.diskBytes = b.store.usage().frameBytes() + 1;
+        pool.revoked.add(PieceHeader.parse(flood.header()).record().client());
+        pool.wish("b");
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("moving");
+        List<String> notes = b.leveller.notes();
+
+        pool.at("a").kill();
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("steady");
+        assertThat(notes).singleElement().asString().contains("client crit", "stop who leaves");
+    }
+
+    @Test
+    void aLostMemberIsReplacedThatAloneHadSuchAPiece() throws IOException {
+        ChunkId header = withoutB(flood);
+        pool.held.add(header);
+        pool.stored.add(header);
+        pool.settle();
+        pool.at("a").kill();
+        pool.wish("b", "c");
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("moving");
+        pool.revoked.add(PieceHeader.parse(flood.header()).record().client());
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("steady");
+    }
+
+    @Test
+    void aRevokedClientsPieceThatIsNoBackupKeepsNobody() throws IOException {
+        pool.nobodys.add(withoutB(TestFrames.lockedOfAnother(2, flood.chunks())));
+        pool.wish("b");
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("moving");
+        pool.revoked.add(PieceHeader.parse(flood.header()).record().client());
+        pool.settle();
+        assertThat(pool.record.state()).isEqualTo("steady");
+    }
+
+    @Test
+    void aPieceThatIsPutOffHasNoOtherWalkedAgain() throws IOException {
+        TestFrames.Piece victims = TestFrames.piece(2, 5, 20);
+        pool.backUp(victims);
+        withoutB(flood);
+        pool.settle();
+        List<ChunkId> read = new ArrayList<>();
+        b.reads = read::add;
+        pool.pass(b);
+        assertThat(read).doesNotContain(Frame.id(victims.node()));
+        assertThat(b.leveller.sentences()).singleElement().asString().contains("has no room");
     }
 
     @Test

@@ -3,6 +3,9 @@ package io.holdfast.replication.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
+import io.holdfast.agent.proto.v1.Ticket;
+import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.storage.PoolClient;
 import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.tls.PeerIdentity;
@@ -15,7 +18,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -330,19 +335,185 @@ class PoolThiefTest {
     }
 
     @Test
-    void theLastMemberCollectsOnceSuchAPieceIsEnded() throws IOException {
+    void theLastMemberCollectsInSpiteOfSuchAPiece() throws IOException {
         comeBackHollow();
+        aloneCollects();
+    }
+
+    @Test
+    void andOfARevokedClientsBackupWhichItNamesUntilThen() throws IOException {
+        comeBackHollow();
+        pool.wish("a");
+        pool.settle();
+        pool.nobodys.clear();
+        assertThatThrownBy(pool.at("a")::collect)
+                .hasMessageContainingAll(
+                        "Refused to mark", "piece " + new UUID(9, 1) + " of client crit");
+        pool.revoked.add(PieceHeader.parse(guess.header()).record().client());
+        aloneCollects();
+    }
+
+    private void aloneCollects() throws IOException {
         pool.wish("a");
         pool.settle();
         TestPool.Member a = pool.at("a");
         long kept = a.chunks();
-        assertThatThrownBy(a::collect).hasMessageContaining("Refused to mark");
-
-        pool.givenUp.put(header, PieceHeader.parse(guess.header()).record().client());
         pool.expired.add(pool.backUp(TestFrames.piece(2, 5, 20)));
         for (int round = 0; round < 3; round++) {
             var _ = a.collect();
         }
         assertThat(a.chunks()).isPositive().isEqualTo(kept);
+    }
+
+    @Test
+    void aPieceThatNobodyCountsOnDoesNotExcuseABackupWithTheSameManifest() throws IOException {
+        comeBackHollow();
+        pool.wish("a");
+        pool.settle();
+        byte[] backup = TestFrames.ofAnother(1, guess.chunks()).header();
+        assertThat(PieceHeader.parse(backup).root()).isEqualTo(node);
+        pool.at("a").store.frames(UUID.randomUUID()).appendPiece(backup);
+        assertThatThrownBy(pool.at("a")::collect).hasMessageContaining("Refused to mark");
+    }
+
+    private int ownedBy(String member) {
+        return (int)
+                guess.chunks().stream()
+                        .filter(chunk ->
+                                pool.record.map().isOwner(member, Frame.id(chunk).prefix()))
+                        .count();
+    }
+
+    /** A victim sends the guesses while b is silent. */
+    private void standInsTellOfNone() throws IOException {
+        pool.at("b").kill();
+        pool.settle();
+        pool.backUp(TestFrames.piece(2, guess.chunks()));
+        try (TestPool.Job job = nextJob("a", "c")) {
+            assertThat(told(job, header)).isEqualTo(ownedBy("a") + ownedBy("c"));
+        }
+    }
+
+    @Test
+    void aStandInTellsNothingOfWhatOthersHaveSentIt() throws IOException {
+        pool.backUp(guess);
+        standInsTellOfNone();
+    }
+
+    @Test
+    void butOfWhatTheClientHasSentItUntilThatIsSwept() throws IOException {
+        pool.at("b").kill();
+        pool.backUp(guess);
+        pool.settle();
+        try (TestPool.Job job = nextJob("a", "c")) {
+            assertThat(knows(job, header)).isTrue();
+        }
+        pool.at("b").start();
+        pool.settle();
+        pool.collect();
+        standInsTellOfNone();
+    }
+
+    /** It has fetched its next share, and of its present one it has what others have sent. */
+    @Test
+    void aMemberOfAPoolThatMovesTellsNothingOfAShareThatItHasNotFetched() throws IOException {
+        pool.wish("a", "b");
+        pool.settle();
+        pool.backUp(TestFrames.piece(2, guess.chunks()));
+        pool.wish("a", "b", "c");
+        try (TestPool.Job job = pool.beginAt(guess, "a")) {
+            job.send(guess.below());
+            assertThat(job.commit(guess)).isEmpty();
+        }
+        pool.running().forEach(pool::pass);
+        try (TestPool.Job job = nextJob("a", "b")) {
+            assertThat(told(job, header)).isEqualTo(ownedBy("a"));
+        }
+        pool.settle();
+        try (TestPool.Job job = nextJob("a", "b", "c")) {
+            assertThat(knows(job, header)).isTrue();
+        }
+    }
+
+    /** It is a single store with a part of each piece, and is never swept. A client need not send its ticket's map. */
+    @Test
+    void aStoreThatHasLeftOpensNoSessionForAnAgent() throws IOException {
+        PieceHeader piece = PieceHeader.parse(guess.header());
+        Map<Purpose, Ticket> tickets = new EnumMap<>(Purpose.class);
+        for (Purpose purpose : List.of(Purpose.RESTORE, Purpose.BACKUP)) {
+            tickets.put(purpose, pool.ticket(piece, piece.job(), purpose, TicketBody.newBuilder()));
+        }
+        pool.wish("b");
+        pool.settle();
+        List<String> opened = new ArrayList<>();
+        for (String member : List.of("a", "b", "c")) {
+            Storage storage =
+                    pool.client(
+                            PeerIdentity.AGENT,
+                            piece.record().client().toString(),
+                            pool.at(member).address());
+            for (Purpose purpose : tickets.keySet()) {
+                String identifier =
+                        pool.record.storage()
+                                + (purpose == Purpose.BACKUP ? "?WRITE" : "?READ")
+                                + "?/x";
+                try {
+                    var _ =
+                            storage.openSession(
+                                    piece.job(), identifier, purpose, tickets.get(purpose));
+                    opened.add(member);
+                } catch (RemoteException e) {
+                    assertThat(e).hasMessageContaining("leaves its pool");
+                }
+            }
+        }
+        assertThat(opened).containsExactly("b", "b");
+    }
+
+    @Test
+    void aPieceInArrearsIsTriedAgainAndNoOtherIsWalked() throws IOException {
+        comeBackHollow();
+        TestFrames.Piece victims = TestFrames.piece(2, 30, 21);
+        pool.backUp(victims);
+        pool.settle();
+        TestPool.Member b = pool.at("b");
+        List<ChunkId> read = new ArrayList<>();
+        b.reads = read::add;
+        pool.pass(b);
+        assertThat(read).doesNotContain(Frame.id(victims.node()));
+        assertThat(b.leveller.notes()).hasSize(1);
+
+        pool.ship(guess);
+        pool.pass(b);
+        assertThat(b.leveller.notes()).isEmpty();
+    }
+
+    @Test
+    void afterALongTryItRestsAndOthersAreLevelledMeanwhile() throws IOException {
+        comeBackHollow();
+        TestPool.Member b = pool.at("b");
+        AtomicInteger tries = new AtomicInteger();
+        b.reads =
+                id -> {
+                    if (id.equals(node)) {
+                        tries.incrementAndGet();
+                        b.skipped = b.skipped.plusHours(1);
+                    }
+                };
+        pool.pass(b);
+        TestFrames.Piece victims = TestFrames.piece(2, 30, 21);
+        try (TestPool.Job job = pool.beginAt(victims, "a")) {
+            job.send(victims.below());
+            assertThat(job.commit(victims)).isEmpty();
+        }
+        pool.pass(b);
+        assertThat(b.store.holds(Frame.id(victims.header()))).isTrue();
+        assertThat(b.leveller.lacksShareOf(header)).isTrue();
+        assertThat(b.leveller.notes()).hasSize(1);
+        assertThat(tries).hasValue(1);
+
+        b.skipped = b.skipped.plusHours(5);
+        pool.pass(b);
+        assertThat(tries).hasValue(2);
     }
 }

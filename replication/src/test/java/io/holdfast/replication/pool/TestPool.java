@@ -112,6 +112,7 @@ final class TestPool implements AutoCloseable {
     final Set<ChunkId> nobodys = ConcurrentHashMap.newKeySet();
 
     final Set<UUID> revoked = ConcurrentHashMap.newKeySet();
+    final Set<ChunkId> held = ConcurrentHashMap.newKeySet();
     final Map<ChunkId, UUID> givenUp = new ConcurrentHashMap<>();
 
     /** As the leader has it. */
@@ -149,6 +150,9 @@ final class TestPool implements AutoCloseable {
         /** Told before a session reads a frame. */
         volatile Consumer<ChunkId> reads = _ -> {};
 
+        /** What a test has added to its leveller's time. */
+        volatile Duration skipped = Duration.ZERO;
+
         private int port;
 
         Member(String node) {
@@ -185,7 +189,8 @@ final class TestPool implements AutoCloseable {
                                             channel(PeerIdentity.STORAGE, node, other), CONTEXTS),
                             TestPool.this::fromOtherSite,
                             service::writers,
-                            InstantSource.system());
+                            InstantSource.system(),
+                            () -> System.nanoTime() + skipped.toNanos());
             store.poolWith(leveller);
             store.mendWith(new Mender(sized, leveller.sources(), piece -> share(payer(piece))));
             host =
@@ -311,6 +316,16 @@ final class TestPool implements AutoCloseable {
         @Override
         public boolean isRevoked(PieceHeader piece) {
             return revoked.contains(piece.record().client());
+        }
+
+        @Override
+        public Set<ChunkId> unendable() {
+            return revoked.isEmpty() ? Set.of() : Set.copyOf(held);
+        }
+
+        @Override
+        public boolean isHeld(PieceHeader piece) {
+            return held.contains(piece.id());
         }
 
         @Override
@@ -551,29 +566,35 @@ final class TestPool implements AutoCloseable {
         }
     }
 
+    /** A ticket of the piece's client, with the present map. */
+    Ticket ticket(PieceHeader header, UUID job, Purpose purpose, TicketBody.Builder body) {
+        UUID client = header.record().client();
+        PoolMap map = record.map();
+        return Tickets.sign(
+                body.setCluster(Wire.bytes(CLUSTER))
+                        .setEpoch(ONE.encoded())
+                        .setJob(Wire.bytes(job))
+                        .setClient(Wire.bytes(client))
+                        .setAgent(client.toString())
+                        .setStorage(
+                                map.nodes().size() == 1 && body.getNamesOnly()
+                                        ? map.nodes().getFirst()
+                                        : "named")
+                        .setPurpose(purpose)
+                        .setDomain(Wire.bytes(header.domain()))
+                        .setEndMicros(Tickets.endMicros(InstantSource.system()))
+                        .setPool(map.print())
+                        .build(),
+                identity(PeerIdentity.NODE, "l1"));
+    }
+
     private Job open(TestFrames.Piece piece, Purpose purpose, TicketBody.Builder body)
             throws IOException {
         PieceHeader header = PieceHeader.parse(piece.header());
         UUID client = header.record().client();
         UUID job = purpose == Purpose.BACKUP ? header.job() : UUID.randomUUID();
         PoolMap map = record.map();
-        Ticket ticket =
-                Tickets.sign(
-                        body.setCluster(Wire.bytes(CLUSTER))
-                                .setEpoch(ONE.encoded())
-                                .setJob(Wire.bytes(job))
-                                .setClient(Wire.bytes(client))
-                                .setAgent(client.toString())
-                                .setStorage(
-                                        map.nodes().size() == 1 && body.getNamesOnly()
-                                                ? map.nodes().getFirst()
-                                                : "named")
-                                .setPurpose(purpose)
-                                .setDomain(Wire.bytes(header.domain()))
-                                .setEndMicros(Tickets.endMicros(InstantSource.system()))
-                                .setPool(map.print())
-                                .build(),
-                        identity(PeerIdentity.NODE, "l1"));
+        Ticket ticket = ticket(header, job, purpose, body);
         PoolClient pool =
                 new PoolClient(
                         map,
