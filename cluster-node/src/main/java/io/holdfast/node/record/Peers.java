@@ -23,11 +23,14 @@ import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.init.RecordedKey;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.replication.pool.MemberClient;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
@@ -35,7 +38,9 @@ import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import java.security.PublicKey;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -112,7 +117,11 @@ public final class Peers implements AutoCloseable {
     /** The media agent of a client at an endpoint, without a deadline: for a job's stream. */
     public MediaAgentGrpc.MediaAgentBlockingStub agent(Endpoint endpoint, UUID client) {
         return MediaAgentGrpc.newBlockingStub(
-                        channels.channel(endpoint, PeerIdentity.AGENT, client.toString()))
+                        channels.channel(
+                                endpoint,
+                                PeerIdentity.AGENT,
+                                client.toString(),
+                                twin(endpoint, client)))
                 .withMaxInboundMessageSize(MAX_AGENT_MESSAGE);
     }
 
@@ -124,7 +133,37 @@ public final class Peers implements AutoCloseable {
 
     /** A channel of its own to a client's agent; the caller shuts it down. */
     public ManagedChannel dialOnce(Endpoint endpoint, UUID client) {
-        return GrpcTls.channel(endpoint, tls, PeerIdentity.AGENT, client.toString(), alarms);
+        return GrpcTls.channel(
+                endpoint,
+                tls,
+                PeerIdentity.AGENT,
+                client.toString(),
+                twin(endpoint, client),
+                alarms);
+    }
+
+    /**
+     * The key of the client's agent that is not meant at an address. Both have one name, and a thief of one could pass its orders
+     * on to the other: a restore of his files would then be made on a machine that is not his.
+     */
+    private Optional<PublicKey> twin(Endpoint endpoint, UUID client) {
+        ClusterState state = record.get();
+        return state.resource(client)
+                .map(VersionedResource::resource)
+                .filter(resource -> resource.type() == Resource.Type.CLIENT)
+                .flatMap(resource -> twin(resource, endpoint, state.epoch().site()));
+    }
+
+    static Optional<PublicKey> twin(Resource client, Endpoint endpoint, Site active) {
+        ClientResource view = ClientResource.of(client);
+        boolean local = view.address().equals(endpoint);
+        boolean dr = view.drAddress().equals(Optional.of(endpoint));
+        Site meant = local == dr ? active : local ? Site.LOCAL : Site.DR;
+        return RecordedKey.of(client, meant)
+                .flatMap(own ->
+                        RecordedKey.of(client, meant.peer())
+                                .map(RecordedKey::key)
+                                .filter(other -> !other.equals(own.key())));
     }
 
     /** Hangs up on the agents that were revoked since they were dialled. */

@@ -706,7 +706,13 @@ class JobRunnerTest {
         assertThat(job.message())
                 .contains("Refused client noncrit: it answered at", "in the place of client crit");
         assertThat(ordered).hasValue(0);
-        assertAlarm("holdfast://" + TestCluster.CLUSTER + "/agent/" + evil, Alarms.WRONG_IDENTITY);
+        assertThat(alarms.alarms())
+                .singleElement()
+                .satisfies(alarm -> {
+                    assertThat(alarm.kind()).isEqualTo(Alarms.WRONG_IDENTITY);
+                    assertThat(alarm.subject()).startsWith("address 127.10.11.22:");
+                    assertThat(alarm.message()).contains(evil);
+                });
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.holdfast.agent.Alarms;
 import io.holdfast.standard.Endpoint;
+import java.security.PublicKey;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
@@ -27,7 +28,11 @@ public final class ChannelCache implements AutoCloseable {
 
     /** @param revoked until when the certificates of its peer were revoked when it was made */
     private record Key(
-            Endpoint endpoint, Set<String> roles, String id, Optional<Instant> revoked) {}
+            Endpoint endpoint,
+            Set<String> roles,
+            String id,
+            Optional<PublicKey> twin,
+            Optional<Instant> revoked) {}
 
     /** @param turn in which it was last asked for */
     private record Kept(ManagedChannel channel, long turn) {}
@@ -54,12 +59,24 @@ public final class ChannelCache implements AutoCloseable {
      * @throws IllegalStateException when the bound is reached
      */
     public ManagedChannel channel(Endpoint endpoint, String role, String id) {
-        return channel(new Key(endpoint, Set.of(role), id, revoked(Set.of(role), id)));
+        return channel(endpoint, role, id, Optional.empty());
+    }
+
+    /** The same, where the one of that name who has the key {@code twin} is refused, too. */
+    public ManagedChannel channel(
+            Endpoint endpoint, String role, String id, Optional<PublicKey> twin) {
+        return channel(new Key(endpoint, Set.of(role), id, twin, revoked(Set.of(role), id)));
     }
 
     /** A channel to any peer of these roles: for whoever cannot know which it is. */
     public ManagedChannel channel(Endpoint endpoint, Set<String> expectedRoles) {
-        return channel(new Key(endpoint, Set.copyOf(expectedRoles), "", Optional.empty()));
+        return channel(
+                new Key(
+                        endpoint,
+                        Set.copyOf(expectedRoles),
+                        "",
+                        Optional.empty(),
+                        Optional.empty()));
     }
 
     private ManagedChannel channel(Key key) {
@@ -101,7 +118,12 @@ public final class ChannelCache implements AutoCloseable {
         return key.id().isEmpty()
                 ? GrpcTls.channel(key.endpoint(), tls, key.roles())
                 : GrpcTls.channel(
-                        key.endpoint(), tls, key.roles().iterator().next(), key.id(), alarms);
+                        key.endpoint(),
+                        tls,
+                        key.roles().iterator().next(),
+                        key.id(),
+                        key.twin(),
+                        alarms);
     }
 
     /** Cuts and forgets the channels to an endpoint, so that the next call connects anew. */

@@ -220,10 +220,21 @@ public final class GrpcTls {
      */
     public static ManagedChannel channel(
             Endpoint endpoint, TlsMaterial tls, String role, String id, Alarms alarms) {
+        return channel(endpoint, tls, role, id, Optional.empty(), alarms);
+    }
+
+    /** The same, and not for the one of that name who has the key {@code twin}. */
+    public static ManagedChannel channel(
+            Endpoint endpoint,
+            TlsMaterial tls,
+            String role,
+            String id,
+            Optional<PublicKey> twin,
+            Alarms alarms) {
         return channel(
                 endpoint,
                 tls,
-                tls.trustManager(role, (_, _) -> Optional.of(id), alarms),
+                tls.trustManager(role, (_, _) -> Optional.of(id), twin, alarms),
                 Set.of(role));
     }
 

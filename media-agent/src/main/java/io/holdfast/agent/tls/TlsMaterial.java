@@ -324,9 +324,12 @@ public final class TlsMaterial {
     /**
      * The same for one role; whoever is dialled must also be whom one means.
      *
-     * @param alarms told who answered in somebody else's place
+     * @param twin the key of another one with the same name, who is not meant: a client's agent at the other site
+     * @param alarms told of the address at which another one answered. Not of that one: whoever has the address can pass a
+     *     connection on to anybody
      */
-    public X509ExtendedTrustManager trustManager(String role, Meant meant, Alarms alarms) {
+    public X509ExtendedTrustManager trustManager(
+            String role, Meant meant, Optional<PublicKey> twin, Alarms alarms) {
         Set<String> roles = Set.of(role);
         return new IdentityTrustManager((peers, dialled) -> {
             PeerIdentity peer = identify(peers, roles);
@@ -334,19 +337,21 @@ public final class TlsMaterial {
                 return;
             }
             Optional<String> id = meant.at(dialled.getPeerHost(), dialled.getPeerPort());
-            if (id.isPresent() && !id.get().equals(peer.id())) {
+            boolean isTwin = twin.filter(peers.getFirst().getPublicKey()::equals).isPresent();
+            if (id.isPresent() && (isTwin || !id.get().equals(peer.id()))) {
+                String address = dialled.getPeerHost() + ":" + dialled.getPeerPort();
                 String message =
                         "Refused "
                                 + peer
+                                + (isTwin ? " of the other site" : "")
                                 + ": it answered at "
-                                + dialled.getPeerHost()
-                                + ":"
-                                + dialled.getPeerPort()
+                                + address
                                 + " in the place of "
                                 + role
                                 + " "
-                                + id.get();
-                alarms.raise(peer.uri(), Alarms.WRONG_IDENTITY, message);
+                                + id.get()
+                                + ". It has taken that address, or who has it passes calls on";
+                alarms.raise("address " + address, Alarms.WRONG_IDENTITY, message);
                 throw new CertificateException(message);
             }
         });

@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
@@ -255,10 +256,25 @@ class GrpcTlsTest {
                     .singleElement()
                     .satisfies(alarm -> {
                         assertThat(alarm.kind()).isEqualTo(Alarms.WRONG_IDENTITY);
-                        assertThat(alarm.subject()).endsWith("/agent/evil");
-                        assertThat(alarm.message()).contains("agent victim");
+                        assertThat(alarm.subject()).isEqualTo("address " + at);
+                        assertThat(alarm.message()).contains("/agent/evil", "agent victim");
                     });
             assertThat(describe(cache.channel(at, PeerIdentity.AGENT, "evil")).getId())
+                    .isEqualTo("l1");
+        }
+    }
+
+    @Test
+    void aClientsAgentAtTheOtherSiteIsNotMeant() throws Exception {
+        TlsMaterial standIn = pki.member(PeerIdentity.AGENT, "evil");
+        Endpoint at = Endpoint.of("127.0.0.1", serve(standIn).port());
+        var twin = Optional.of(standIn.chain().getFirst().getPublicKey());
+        TlsMaterial node = pki.member(PeerIdentity.NODE, "l1");
+        try (ChannelCache cache = new ChannelCache(node)) {
+            assertThat(refused(cache.channel(at, PeerIdentity.AGENT, "evil", twin)))
+                    .hasMessageContaining("/agent/evil of the other site");
+            var another = Optional.of(node.chain().getFirst().getPublicKey());
+            assertThat(describe(cache.channel(at, PeerIdentity.AGENT, "evil", another)).getId())
                     .isEqualTo("l1");
         }
     }

@@ -95,6 +95,7 @@ final class RatisNode {
                         tls.trustManager(
                                 tls.identity().role(),
                                 this::nodeAt,
+                                Optional.empty(),
                                 (_, _, message) -> LOG.warn("{}: {}", self, message)),
                         true);
         GrpcConfigKeys.TLS.setConf(p, config);
