@@ -95,6 +95,7 @@ public final class Certificates implements AutoCloseable {
     private final InstantSource clock;
     private final Map<UUID, Seen> seen = new ConcurrentHashMap<>();
     private List<VersionedResource> learned = List.of();
+    private @Nullable List<VersionedResource> clientsBefore;
     private volatile @Nullable Endings endings;
     private final Semaphore dialling = new Semaphore(AT_ONCE);
     private final VisitPace pace = new VisitPace();
@@ -193,6 +194,10 @@ public final class Certificates implements AutoCloseable {
                             .toList());
             learned = revoked;
         }
+        List<VersionedResource> clients = state.resources(Resource.Type.CLIENT);
+        if (hasOneGone(clients)) {
+            revocations.clients(this::isClient);
+        }
         if (settled && !revocations.isCurrent()) {
             revocations.current(true);
         }
@@ -201,7 +206,6 @@ public final class Certificates implements AutoCloseable {
         }
         long now = System.nanoTime();
         String digest = revocations.digest();
-        List<VersionedResource> clients = state.resources(Resource.Type.CLIENT);
         boolean isNew = !digest.equals(digestBefore);
         digestBefore = digest;
         if (seen.size() > clients.size()) {
@@ -230,6 +234,28 @@ public final class Certificates implements AutoCloseable {
                             pace.ended();
                         }
                     });
+        }
+    }
+
+    /** Since the round before; true in the first one. */
+    @SuppressWarnings("ReferenceEquality") // the very same list while none changes
+    private boolean hasOneGone(List<VersionedResource> clients) {
+        List<VersionedResource> before = clientsBefore;
+        clientsBefore = clients;
+        return before == null
+                || before != clients
+                        && before.stream()
+                                .anyMatch(one ->
+                                        record.get().resource(one.resource().id()).isEmpty());
+    }
+
+    private boolean isClient(String id) {
+        ClusterState state = record.get();
+        try {
+            // A node that changes its lineage has no record for a moment.
+            return !state.isSeeded() || state.resource(UUID.fromString(id)).isPresent();
+        } catch (IllegalArgumentException e) {
+            return false;
         }
     }
 

@@ -22,6 +22,7 @@ import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.ClusterPlan;
 import io.holdfast.node.record.Tempo;
 import io.holdfast.node.record.TestCluster;
+import io.holdfast.replication.state.Command;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
@@ -130,6 +131,18 @@ class CertificatesTest {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();
         }
+    }
+
+    @Test
+    void theAgentOfAClientThatWasRemovedIsRefused() throws Exception {
+        var agent = TlsMaterial.load(enrol().resolve("identity")).chain();
+        certificates.start(new Tempo(() -> 0));
+        await(revocations::isCurrent);
+        assertThat(node.judge(agent).id()).isEqualTo(CLIENT.toString());
+        long before = revocations.version();
+        record.apply(new Command.DeleteResource(CLIENT, Command.ANY_VERSION));
+        assertThatThrownBy(() -> node.judge(agent)).hasMessageContaining("has no such client");
+        await(() -> revocations.version() > before); // which ends its connections
     }
 
     private Path enrol() throws IOException {

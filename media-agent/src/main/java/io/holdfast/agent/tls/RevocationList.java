@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +30,7 @@ public final class RevocationList implements Revocations {
     /** One that is signed for a later time than this from now on is refused: it would hold for ever. */
     private static final Duration AHEAD = Duration.ofMinutes(10);
 
+    private static final String AGENT = PeerIdentity.AGENT + "/";
     private static final int MAX = 20_000;
     private static final Logger log = LoggerFactory.getLogger(RevocationList.class);
 
@@ -37,6 +39,7 @@ public final class RevocationList implements Revocations {
     private volatile Known known = new Known(Map.of(), List.of());
     private volatile long version;
     private volatile boolean current = true;
+    private volatile Predicate<String> isClient = _ -> true;
 
     private record Known(Map<String, Instant> until, List<Revocation> all) {}
 
@@ -143,6 +146,31 @@ public final class RevocationList implements Revocations {
     @Override
     public Optional<Instant> until(String subject) {
         return Optional.ofNullable(known.until().get(subject));
+    }
+
+    /**
+     * Refuses from now on, while it {@link #isCurrent}, the agents of clients that are not there: nobody could revoke them.
+     * To be said again when a client has gone, so that its connections end.
+     *
+     * @param there whether the record has the client with this id; asked on every call
+     */
+    public synchronized void clients(Predicate<String> there) {
+        isClient = there;
+        version++;
+    }
+
+    @Override
+    public void check(String subject, Instant begins) throws CertificateException {
+        Revocations.super.check(subject, begins);
+        if (current
+                && subject.startsWith(AGENT)
+                && !isClient.test(subject.substring(AGENT.length()))) {
+            throw new CertificateException(
+                    "Refused "
+                            + subject
+                            + ": this cluster has no such client. If it was removed by mistake,"
+                            + " add it anew");
+        }
     }
 
     @Override
