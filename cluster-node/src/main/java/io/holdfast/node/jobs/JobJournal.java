@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.UUID;
@@ -38,8 +39,11 @@ public final class JobJournal {
     /** What the lines of one job may take in memory, in bytes. */
     static final int MAX_JOB_BYTES = 4 << 20;
 
-    /** The same of all lines in memory. */
-    static final long MAX_BYTES = 64L << 20;
+    /** The same of all lines in memory: more than those of one client's running jobs, which would else be read again and again. */
+    static final long MAX_BYTES = 24L << 20;
+
+    /** Logs that take more leave the memory first. */
+    private static final int LONG_BYTES = 256 << 10;
 
     /** The same of all files but the short ones. */
     private static final long MAX_DISK_BYTES = 1L << 30;
@@ -269,8 +273,16 @@ public final class JobJournal {
         return heard;
     }
 
-    /** Their lines are on disk. */
+    /** Their lines are on disk. The long ones go first, so a stolen agent pushes out its own. */
     private void forgetOldest() {
+        Iterator<Heard> oldest = jobs.values().iterator();
+        for (int left = jobs.size(); bytes > MAX_BYTES && left > 1; left--) {
+            Heard heard = oldest.next();
+            if (heard.bytes > LONG_BYTES) {
+                bytes -= heard.bytes;
+                oldest.remove();
+            }
+        }
         while (jobs.size() > MAX_JOBS || jobs.size() > 1 && bytes > MAX_BYTES) {
             bytes -= jobs.pollFirstEntry().getValue().bytes;
         }

@@ -196,6 +196,17 @@ class JobJournalTest {
     }
 
     @Test
+    void longLogsPushNoOtherJobOutOfMemory() {
+        JobJournal journal = new JobJournal(temp);
+        journal.attach(job(0), "in", "out");
+        for (int n = 1; n <= 40; n++) {
+            journal.error(job(n), "x".repeat(1 << 20));
+        }
+        assertThat(journal.view(job(0)).input()).isEqualTo("in");
+        assertThat(journal.bytes()).isLessThanOrEqualTo(JobJournal.MAX_BYTES);
+    }
+
+    @Test
     void theJobLeastRecentlyUsedLeavesMemoryAndItsLinesStay() {
         JobJournal journal = new JobJournal(temp);
         for (int i = 0; i < JobJournal.MAX_JOBS; i++) {
