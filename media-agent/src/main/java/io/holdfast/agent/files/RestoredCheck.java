@@ -7,28 +7,41 @@ import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Chunker;
 import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestReader;
+import io.holdfast.chunk.Opener;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Sealer;
+import io.holdfast.chunk.StoreException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a restored tree back and compares it with its manifest: every name, type and size, and every
  * file's content, cut and sealed anew. One thread; nothing is changed.
  */
 public final class RestoredCheck {
+    private static final String OTHER_CONTENT = "has other content than the piece";
+
+    /** What a {@link Part} takes in memory beside its path, and what all of them may. */
+    private static final int PART_BYTES = 256;
+
+    private static final int MOST_LATER_BYTES = 2 << 20;
+
     private static final byte[] HERE = {};
 
     private final ClientKeys keys;
@@ -86,6 +99,7 @@ public final class RestoredCheck {
                 String source = piece.header().record().root();
                 tree.compare(top, HERE, TargetFolders.last(TargetFolders.utf8(source)));
             }
+            tree.compareParts();
             return chunks;
         } catch (UncheckedIOException e) {
             throw Objects.requireNonNull(e.getCause());
@@ -102,10 +116,10 @@ public final class RestoredCheck {
         private final Chunker chunker;
         private final Sealer sealer;
 
-        /** The chunk that was fetched last: the files of a {@link Bundle} follow each other. */
-        private @Nullable Reference fetched;
+        /** Files that share a chunk, as those of a {@link Bundle}. Many chunks are fetched at once: each question for content waits. */
+        private final Map<Reference, List<Part>> later = new LinkedHashMap<>();
 
-        private byte[] plain = {};
+        private long laterBytes;
 
         Tree(
                 PieceReader piece,
@@ -197,13 +211,15 @@ public final class RestoredCheck {
                 return;
             }
             try (OpenFile file = OpenFile.open(at, name)) {
-                if (!sameContent(entry, file)) {
-                    problem(path, "has other content than the piece");
+                if (!sameContent(entry, file, path)) {
+                    problem(path, OTHER_CONTENT);
                 }
             }
         }
 
-        private boolean sameContent(ManifestEntry entry, OpenFile file) throws IOException {
+        /** @return true also where it is compared {@link #later} */
+        private boolean sameContent(ManifestEntry entry, OpenFile file, byte[] path)
+                throws IOException {
             if (entry.dataBytes() == 0) {
                 return entry.content().isEmpty();
             }
@@ -215,46 +231,75 @@ public final class RestoredCheck {
                     return false;
                 }
                 Reference wanted = expected.next();
-                if (!isChunk(wanted)) {
-                    return entry.content().size() == 1 && isPartOfChunk(entry, file);
+                if (!sealer.data(chunker.buffer(), chunker.offset(), chunker.length())
+                        .reference()
+                        .equals(wanted)) {
+                    if (entry.content().size() == 1) {
+                        compareLater(entry, file, path);
+                        return true;
+                    }
+                    // Another version of zstd may have sealed it: then only the bytes tell.
+                    byte[] plain = piece.chunk(wanted);
+                    if (!Arrays.equals(
+                            plain,
+                            0,
+                            plain.length,
+                            chunker.buffer(),
+                            chunker.offset(),
+                            chunker.offset() + chunker.length())) {
+                        return false;
+                    }
                 }
                 chunks++;
             }
             return !expected.hasNext();
         }
 
-        /** Whether the chunker holds the bytes of this chunk. */
-        private boolean isChunk(Reference wanted) throws IOException {
-            Reference found =
-                    sealer.data(chunker.buffer(), chunker.offset(), chunker.length()).reference();
-            // Another version of zstd may have sealed it: then only the bytes tell.
-            return found.equals(wanted)
-                    || Arrays.equals(
-                            plain(wanted),
-                            java.util.Arrays.copyOfRange(
-                                    chunker.buffer(),
-                                    chunker.offset(),
-                                    chunker.offset() + chunker.length()));
-        }
-
-        private byte[] plain(Reference chunk) throws IOException {
-            if (fetched == null || !chunk.equals(fetched)) {
-                plain = piece.chunk(chunk);
-                fetched = chunk;
+        private void compareLater(ManifestEntry entry, OpenFile file, byte[] path)
+                throws IOException {
+            byte[] bytes = file.data(entry.holes()).readNBytes(Frame.MAX_PLAIN_BYTES + 1);
+            later.computeIfAbsent(entry.content().getFirst(), _ -> new ArrayList<>())
+                    .add(new Part(path, entry.offset(), bytes.length, Frame.id(bytes)));
+            laterBytes += PART_BYTES + path.length;
+            if (laterBytes > MOST_LATER_BYTES) {
+                compareParts();
             }
-            return plain;
         }
 
-        /** Whether it is the part of its chunk that the piece says: others share the chunk. */
-        private boolean isPartOfChunk(ManifestEntry entry, OpenFile file) throws IOException {
-            byte[] chunk = plain(entry.content().getFirst());
-            byte[] bytes = file.data(entry.holes()).readNBytes(chunk.length + 1);
-            int end = entry.offset() + bytes.length;
-            boolean same =
-                    end <= chunk.length
-                            && Arrays.equals(chunk, entry.offset(), end, bytes, 0, bytes.length);
-            chunks += same ? 1 : 0;
-            return same;
+        void compareParts() throws IOException {
+            if (later.isEmpty()) {
+                return;
+            }
+            Iterator<Reference> each = List.copyOf(later.keySet()).iterator();
+            try (Opener opener = new Opener()) {
+                storage.read(
+                        later.keySet().stream().map(Reference::id).toList(),
+                        (_, frame) -> {
+                            monitor.checkCancelled();
+                            Reference chunk = each.next();
+                            byte[] plain = opener.data(chunk, frame);
+                            for (Part part : Objects.requireNonNull(later.remove(chunk))) {
+                                if (part.isIn(plain)) {
+                                    chunks++;
+                                } else {
+                                    problem(part.path(), OTHER_CONTENT);
+                                }
+                            }
+                        });
+            }
+            if (each.hasNext()) {
+                throw new StoreException.Missing(
+                        "the storage answered no chunk " + each.next().id());
+            }
+            laterBytes = 0;
+        }
+    }
+
+    /** A restored file that is to be a part of a chunk. */
+    @SuppressWarnings("ArrayRecordComponent") // paths are bytes
+    private record Part(byte[] path, int offset, int length, ChunkId hash) {
+        boolean isIn(byte[] chunk) {
+            return length <= chunk.length - offset && Frame.id(chunk, offset, length).equals(hash);
         }
     }
 

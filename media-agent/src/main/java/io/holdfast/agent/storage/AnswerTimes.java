@@ -16,10 +16,15 @@ import java.util.function.LongSupplier;
  * before one. A guess can be timed only once, as the store has it from then on. A question can be asked again and
  * again, so it takes a fixed time for each id.
  *
+ * <p>A look for content ends a secret while later: where a chunk lies would tell who had it first.
+ *
  * <p>An honest agent sends on while it waits, and commits when all is acknowledged. Thread-safe.
  */
 final class AnswerTimes {
     static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** The mean wait after a look for content: many reads from flash, and less than one from a spinning disk or a bucket. */
+    static final long CONTENT_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -98,6 +103,14 @@ final class AnswerTimes {
         long step = Math.max(1, ids) * Pace.ID_NANOS;
         waitUntil.accept(since + ((clock.getAsLong() - since) / step + 1) * step);
         return answer;
+    }
+
+    /**
+     * Returns when the agent may get the content that was read for it, or hear that it gets none. The wait has no longest time,
+     * and no memory: no answer is so late that only a slow read explains it.
+     */
+    void afterContent() {
+        waitUntil.accept(clock.getAsLong() + (long) (RANDOM.nextExponential() * CONTENT_NANOS));
     }
 
     private void pause(long since) {

@@ -10,14 +10,21 @@ import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.ContextCheck;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One stream of reads: ids come in, frames go out in the same order, each verified by the store. All
- * methods run in the call's own thread, one at a time; a frame is read only when the socket takes it.
+ * methods run in the call's own thread, one at a time; frames are read only when the socket takes more.
  */
 final class ReadHandler implements StreamObserver<ReadRequest> {
     /** Ids in one request. */
@@ -25,6 +32,9 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
 
     /** A reply is sent when it has so much: it costs both sides as much as opening some small frames. */
     private static final int GATHER_BYTES = 256 << 10;
+
+    /** So much content is read before any of it is sent: it {@linkplain AnswerTimes#afterContent waits} once for all. */
+    private static final int CONTENT_BYTES = 2 << 20;
 
     private static final int READY_BYTES = 2 << 20;
     private static final Set<Purpose> PURPOSES =
@@ -122,21 +132,54 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
 
     /** Sends the next frames; also those before one that cannot be read. */
     private void reply(Sessions.Session session) throws IOException {
-        ReadReply.Builder reply = ReadReply.newBuilder();
-        int bytes = 0;
+        List<byte[]> frames = new ArrayList<>();
+        boolean content = true; // what is refused may be a guess at it
         try {
+            content = gather(session, frames);
+        } finally {
+            if (content) {
+                session.times.afterContent();
+            }
+            send(frames);
+        }
+    }
+
+    /**
+     * Reads each frame once, however often it is named: else the times of its reads would add up.
+     *
+     * @return whether any is content
+     */
+    private boolean gather(Sessions.Session session, List<byte[]> frames) throws IOException {
+        Map<ChunkId, byte[]> read = new HashMap<>();
+        boolean content = false;
+        int bytes = 0;
+        while (!wanted.isEmpty() && bytes < (content ? CONTENT_BYTES : GATHER_BYTES)) {
+            if (!session.ended()) {
+                session.store.ahead(wanted);
+            }
+            ChunkId id = wanted.remove();
+            byte[] frame = read.get(id);
+            if (frame == null) {
+                frame = read(session, id);
+                read.put(id, frame);
+                content = content || Frame.parse(frame, 0, frame.length).kind() == FrameKind.DATA;
+            }
+            frames.add(frame);
+            bytes += frame.length;
+        }
+        return content;
+    }
+
+    private void send(List<byte[]> frames) {
+        for (Iterator<byte[]> each = frames.iterator(); each.hasNext(); ) {
+            ReadReply.Builder reply = ReadReply.newBuilder();
+            int bytes = 0;
             do {
-                if (!session.ended()) {
-                    session.store.ahead(wanted);
-                }
-                byte[] frame = read(session, wanted.remove());
+                byte[] frame = each.next();
                 reply.addFrames(UnsafeByteOperations.unsafeWrap(frame));
                 bytes += frame.length;
-            } while (together && bytes < GATHER_BYTES && !wanted.isEmpty());
-        } finally {
-            if (reply.getFramesCount() > 0) {
-                replies.onNext(reply.build());
-            }
+            } while (together && bytes < GATHER_BYTES && each.hasNext());
+            replies.onNext(reply.build());
         }
     }
 

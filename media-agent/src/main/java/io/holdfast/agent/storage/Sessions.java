@@ -27,6 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -254,6 +255,9 @@ final class Sessions {
     /** Memory for the sessions of one client. A test sets less. */
     volatile long clientBytes = Runtime.getRuntime().maxMemory() / 8;
 
+    /** When a new agent is answered. A test counts the waits. */
+    volatile Supplier<AnswerTimes> agentTimes = AnswerTimes::hidden;
+
     /** Sessions that ended lately. */
     private final Map<UUID, Ended> ended = new ConcurrentHashMap<>();
 
@@ -348,7 +352,7 @@ final class Sessions {
 
     private AnswerTimes times(PeerIdentity peer) {
         return peer.role().equals(PeerIdentity.AGENT)
-                ? times.computeIfAbsent(peer.id(), _ -> AnswerTimes.hidden())
+                ? times.computeIfAbsent(peer.id(), _ -> agentTimes.get())
                 : AnswerTimes.atOnce();
     }
 

@@ -71,4 +71,19 @@ class AnswerTimesTest {
                     .isEqualTo(4_096 * ID_NANOS);
         }
     }
+
+    /** So a read that took a tenth of the mean makes each late answer a tenth more likely, and none certain. */
+    @Test
+    void theWaitAfterContentHasNoMemory() throws Exception {
+        int[] longerThan = new int[4];
+        for (int i = 0; i < 40_000; i++) {
+            long took = took(times::afterContent);
+            for (int means = 0; means < longerThan.length; means++) {
+                longerThan[means] += took >= means * AnswerTimes.CONTENT_NANOS ? 1 : 0;
+            }
+        }
+        for (int means = 1; means < longerThan.length; means++) {
+            assertThat((double) longerThan[means] / longerThan[means - 1]).isBetween(0.3, 0.44);
+        }
+    }
 }

@@ -4,14 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.proto.v1.ErrorDetail;
+import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.PutRequest;
 import io.holdfast.agent.wire.Wire;
+import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -99,5 +102,39 @@ class FolderStorageTest extends StorageContract {
             hungUp.complete(null);
         }
         assertThat(synced).succeedsWithin(10, TimeUnit.SECONDS);
+    }
+
+    /** A chunk that somebody had before lies elsewhere, and takes longer to read. */
+    @Test
+    void contentAndRefusalsComeAfterASecretWaitAndManifestsAtOnce() throws Exception {
+        AtomicInteger waits = new AtomicInteger();
+        service.sessions.agentTimes =
+                () -> new AnswerTimes(System::nanoTime, _ -> waits.incrementAndGet());
+        StorageClient client = agent();
+        TestFrames.Piece piece = TestFrames.piece(1, 100, 10_000);
+        StorageSession backup = backup(client);
+        putAll(client, backup, piece.below());
+        assertThat(client.commitPiece(backup, piece.header()).missing()).isEmpty();
+        ChunkId header = TestFrames.id(piece.header());
+        List<ChunkId> content = piece.belowIds().subList(0, 100);
+        UUID job = UUID.randomUUID();
+        StorageSession restore =
+                client.openSession(
+                        job,
+                        INPUT,
+                        Purpose.RESTORE,
+                        sign(
+                                ticket(job, "c1", Purpose.RESTORE)
+                                        .setPieces(Wire.bytes(List.of(header)))));
+        waits.set(0);
+
+        client.read(restore, List.of(header, piece.belowIds().getLast()), (_, _) -> {});
+        assertThat(waits).hasValue(0);
+        client.read(restore, content.getFirst());
+        assertThat(waits).hasValue(1);
+        client.read(
+                restore, content, (_, _) -> assertThat(waits).as("once, before all").hasValue(2));
+        refused(() -> client.read(backup, content.getFirst()), ErrorDetail.Code.NOT_FOUND);
+        assertThat(waits).hasValue(3);
     }
 }
