@@ -79,7 +79,7 @@ final class OrderedPieces {
                     "Refused piece "
                             + record.piece()
                             + " of client "
-                            + record.clientName()
+                            + fields.getClientName()
                             + " from "
                             + session.peer
                             + ": its ticket is for another piece";

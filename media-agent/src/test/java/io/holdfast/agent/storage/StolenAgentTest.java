@@ -198,6 +198,19 @@ class StolenAgentTest extends StorageContract {
     private int jobs;
 
     @Test
+    void anAlarmDoesNotRepeatTheNameThatItHasMadeUp() throws Exception {
+        TicketBody.Builder ticket = backupTicket(1, "evil");
+        ticket.getFieldsBuilder().setClientName("laptop");
+        StorageSession session = open(ticket);
+        refused(
+                () -> evil().commitPiece(session, TestFrames.piece(1, 1, 1).header()),
+                ErrorDetail.Code.REFUSED);
+        assertThat(alarms.alarms().toString())
+                .contains("client laptop")
+                .doesNotContain("client crit");
+    }
+
+    @Test
     void itSendsNoMoreThanItsTicketAllows() throws Exception {
         StorageSession session = open(backupTicket(1, "evil").setMaxBytes(150_000));
         StorageClient evil = evil();
