@@ -16,7 +16,8 @@ import java.util.UUID;
 
 /**
  * How a client stands to the RTO of its policy: how long a restore of its newest good backup would take. That is known
- * only from restores that were made: the newest one that wrote at least a tenth of the data tells it, in proportion.
+ * only from restores that were made: the newest one that wrote at least a tenth of the data tells it, in proportion. One onto
+ * another client tells nothing: that one's agent says what it has written, and takes as long as it likes.
  * Pure.
  *
  * @param target the policy's RTO
@@ -67,7 +68,7 @@ public record RecoveryTime(Duration target, Optional<Measured> measured) {
         for (JobRecord restore : state.restores()) {
             JobPlanner.pieceOf(restore.job())
                     .flatMap(piece -> JobPlanner.makerOf(state, piece))
-                    .filter(JobRecord::isGoodBackup)
+                    .filter(read -> read.isGoodBackup() && read.client().equals(restore.client()))
                     .flatMap(read ->
                             state.jobsOf(read.client()).stream()
                                     .filter(JobRecord::isGoodBackup)

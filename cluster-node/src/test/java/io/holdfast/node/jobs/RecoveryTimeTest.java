@@ -39,13 +39,16 @@ class RecoveryTimeTest {
         return cluster.complete(cluster.open(job, "backup", TestCluster.CRIT, "full"));
     }
 
-    /** Onto another client: whose data it is counts. */
     private void restore(int number, Duration takes, long files, long bytes) {
+        restore(TestCluster.CRIT, number, takes, files, bytes);
+    }
+
+    private void restore(UUID onto, int number, Duration takes, long files, long bytes) {
         RecordView lookup = cluster.lookup();
         Job job =
                 JobPlanner.restore(
                         backup.row().orElseThrow(),
-                        lookup.client(TestCluster.NONCRIT).orElseThrow(),
+                        lookup.client(onto).orElseThrow(),
                         "/restore",
                         null,
                         List.of(),
@@ -53,7 +56,7 @@ class RecoveryTimeTest {
                         false,
                         null,
                         TestCluster.jobId(number));
-        JobRecord open = cluster.open(job, "restore", TestCluster.NONCRIT, "");
+        JobRecord open = cluster.open(job, "restore", onto, "");
         cluster.pass(takes);
         cluster.apply(
                 new Command.JobEnded(
@@ -127,5 +130,13 @@ class RecoveryTimeTest {
                     assertThat(need.what()).contains("client crit").contains("allows 1h");
                     assertThat(need.next()).isEqualTo("holdfast client show crit");
                 });
+    }
+
+    /** Its agent says how much it has written, and takes as long as it likes. */
+    @Test
+    void aRestoreOntoAnotherClientTellsNothing() {
+        restore(2, Duration.ofMinutes(10), 7, 1000);
+        restore(TestCluster.NONCRIT, 3, Duration.ofHours(9), 7, 1000);
+        assertThat(takes()).isCloseTo(Duration.ofMinutes(10), Duration.ofSeconds(5));
     }
 }
