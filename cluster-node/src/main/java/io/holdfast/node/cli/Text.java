@@ -131,6 +131,9 @@ final class Text {
 
     /** Lines with aligned columns. A header that begins with {@code >} is right-aligned. */
     static final class Table {
+        /** A longer cell widens its own row alone: a client chooses its paths. */
+        private static final int WIDEST = 200;
+
         private final List<String> header = new ArrayList<>();
         private final List<Boolean> right = new ArrayList<>();
         private final List<List<String>> rows = new ArrayList<>();
@@ -166,7 +169,8 @@ final class Text {
             all.addAll(rows);
             for (List<String> row : all) {
                 for (int i = 0; i < width.length; i++) {
-                    width[i] = Math.max(width[i], length(row.get(i)));
+                    int length = length(row.get(i));
+                    width[i] = Math.max(width[i], length > WIDEST ? 0 : length);
                 }
             }
             StringBuilder text = new StringBuilder();
@@ -174,7 +178,7 @@ final class Text {
                 int end = text.length();
                 for (int i = 0; i < width.length; i++) {
                     String cell = row.get(i);
-                    int pad = width[i] - length(cell);
+                    int pad = Math.max(0, width[i] - length(cell));
                     text.repeat(' ', right.get(i) ? pad : 0).append(cell);
                     end = cell.isBlank() ? end : text.length();
                     text.repeat(' ', right.get(i) ? 2 : pad + 2);

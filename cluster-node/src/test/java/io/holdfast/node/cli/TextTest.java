@@ -17,4 +17,16 @@ class TextTest {
         table.row("a\nb\tc", "1");
         assertThat(table.toString()).isEqualTo("PATH         SIZE\na\\x0ab\\x09c     1\n");
     }
+
+    @Test
+    void oneLongCellWidensNoOtherRow() {
+        for (int column = 0; column < 2; column++) {
+            Text.Table table = new Text.Table("A", "B");
+            String[] cells = {"a", "b"};
+            table.row(cells);
+            cells[column] = "x".repeat(4_000);
+            table.row(cells);
+            assertThat(table.toString()).startsWith("A  B\na  b\n").contains(cells[column]);
+        }
+    }
 }
