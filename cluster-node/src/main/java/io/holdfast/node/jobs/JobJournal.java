@@ -18,6 +18,7 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -293,12 +294,25 @@ public final class JobJournal {
         return bytes;
     }
 
-    /** What was heard of a job; of one that this process did not follow, its lines from disk. */
-    public synchronized View view(UUID job) {
-        Heard heard = jobs.get(job);
-        if (heard == null) {
-            return new View(Progress.getDefaultInstance(), null, "", "", 0, fromDisk(job));
-        }
+    /** What was heard of a job; of one that this process did not follow, its lines from disk. Running jobs do not wait for those. */
+    public View view(UUID job) {
+        return inMemory(job).orElseGet(() -> unheard(fromDisk(job)));
+    }
+
+    /** The same for who shows no lines: no file is read. */
+    public View brief(UUID job) {
+        return inMemory(job).orElseGet(() -> unheard(List.of()));
+    }
+
+    private static View unheard(List<JobView.LogLine> lines) {
+        return new View(Progress.getDefaultInstance(), null, "", "", 0, lines);
+    }
+
+    private synchronized Optional<View> inMemory(UUID job) {
+        return Optional.ofNullable(jobs.get(job)).map(JobJournal::copy);
+    }
+
+    private static View copy(Heard heard) {
         long until = heard.untilNanos == 0 ? System.nanoTime() : heard.untilNanos;
         List<JobView.LogLine> lines = new ArrayList<>(heard.lines);
         if (heard.dropped > 0) {

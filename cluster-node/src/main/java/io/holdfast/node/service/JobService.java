@@ -284,7 +284,7 @@ final class JobService {
         return Views.job(
                 lookup,
                 job,
-                journal.view(job.id()),
+                withLog ? journal.view(job.id()) : journal.brief(job.id()),
                 shown,
                 Views.safety(
                         lookup,

@@ -7,10 +7,14 @@ import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.node.api.JobView;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -272,5 +276,26 @@ class JobJournalTest {
         assertThat(next.view(honest).lines().getFirst().message()).hasSize(5_000);
         assertThat(IntStream.rangeClosed(1, 10).mapToObj(job -> next.view(new UUID(1, job))))
                 .anyMatch(view -> view.lines().getFirst().message().contains("removed"));
+    }
+
+    @Test
+    void aListOfJobsReadsNoLog() {
+        new JobJournal(temp).error(job(1), "long ago");
+        assertThat(new JobJournal(temp).brief(job(1)).lines()).isEmpty();
+    }
+
+    /** A pipe stands for a log that takes long to read. */
+    @Test
+    void whoReadsAnOldLogHoldsUpNoRunningJob() throws Exception {
+        JobJournal journal = new JobJournal(temp);
+        Path log = temp.resolve(job(1) + ".log");
+        assertThat(new ProcessBuilder("mkfifo", log.toString()).start().waitFor()).isZero();
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            var _ = threads.submit(() -> journal.view(job(1)));
+            try (OutputStream _ = Files.newOutputStream(log)) {
+                assertThat(threads.submit(() -> journal.attach(job(2), "in", "out")))
+                        .succeedsWithin(10, TimeUnit.SECONDS);
+            }
+        }
     }
 }
