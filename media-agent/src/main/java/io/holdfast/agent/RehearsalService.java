@@ -18,6 +18,7 @@ import io.holdfast.agent.proto.v1.RehearsalGrpc;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.agent.proto.v1.SampleOrder;
 import io.holdfast.agent.proto.v1.SampleReply;
+import io.holdfast.agent.proto.v1.Told;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.ContextCheck;
@@ -57,6 +58,9 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
 
     private static final Logger log = LoggerFactory.getLogger(RehearsalService.class);
     private static final int MAX_PROBLEMS = 20;
+
+    /** What a file or folder counts for beside its content: a block, and its inode's part of a disk. */
+    private static final int ENTRY_BYTES = 8192;
 
     private final Options options;
     private final Semaphore one = new Semaphore(1);
@@ -163,19 +167,8 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                     folder,
                     PosixFilePermissions.asFileAttribute(
                             PosixFilePermissions.fromString("rwx------")));
-            long free = Files.getFileStore(folder).getUsableSpace();
-            if (free - JobMonitor.MORE_BYTES < order.getTold().getBytes()) {
-                throw Errors.status(
-                        ErrorDetail.Code.FULL,
-                        "A sample of "
-                                + order.getTold().getBytes()
-                                + " bytes does not fit into the "
-                                + free
-                                + " bytes that are free at "
-                                + folder,
-                        "Free space there, or let the rehearsal choose smaller samples",
-                        null);
-            }
+            sample.monitor.allow(order.getTold());
+            sample.monitor.allowEntries(roomForEntries(order.getTold(), folder));
             // It takes the rights of what was backed up, perhaps for everybody: those of this
             // folder stay.
             return sample.run(order, folder.resolve("sample"));
@@ -186,6 +179,25 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                 one.release();
             }
         }
+    }
+
+    /**
+     * How many files and folders a sample may make. It leaves half of what is free: stand-ins may share a machine, and what a
+     * backup has told is its client's word.
+     */
+    private static long roomForEntries(Told told, Path folder) throws IOException {
+        long free = Files.getFileStore(folder).getUsableSpace();
+        long room = free / 2 - JobMonitor.MORE_BYTES;
+        long entries = told.getBytes() > room ? 0 : (room - told.getBytes()) / ENTRY_BYTES;
+        if (entries / 2 <= told.getFiles()) { // folders are not told of
+            throw Errors.status(
+                    ErrorDetail.Code.FULL,
+                    "A sample of %d bytes in %d files does not fit into half of the %d bytes that are free at %s"
+                            .formatted(told.getBytes(), told.getFiles(), free, folder),
+                    "Free space there, or let the rehearsal choose smaller samples",
+                    null);
+        }
+        return entries;
     }
 
     /** One sample restore. */
@@ -215,7 +227,6 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
         }
 
         SampleReply run(SampleOrder order, Path folder) throws IOException {
-            monitor.allow(order.getTold());
             UUID id = Wire.uuid(order.getSample(), "sample id");
             ChunkId header = Wire.chunkId(order.getPieceHeader());
             Identifier input = Identifier.parse(order.getInput());

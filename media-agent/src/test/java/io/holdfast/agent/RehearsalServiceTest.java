@@ -41,6 +41,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -219,6 +220,16 @@ class RehearsalServiceTest {
                 .isEqualTo(ErrorDetail.Code.FULL);
         assertThat(state(dir.resolve("cluster"))).isEqualTo(before);
         assertThat(sample(order().build()).getProblemsList()).isEmpty();
+    }
+
+    /** Stand-ins may share a machine, and what a backup has told is its client's word. */
+    @Test
+    void aSampleLeavesHalfOfTheDiskToOthers() throws Exception {
+        long most = Files.getFileStore(dir).getUsableSpace() / 4 * 3;
+        for (Told told : List.of(told(most), Told.newBuilder().setFiles(1L << 50).build())) {
+            assertThat(refusal(catchThrowable(() -> sample(order().setTold(told).build()))))
+                    .isEqualTo(ErrorDetail.Code.FULL);
+        }
     }
 
     @Test

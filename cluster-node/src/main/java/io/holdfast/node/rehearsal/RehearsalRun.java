@@ -46,6 +46,7 @@ import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -195,7 +196,9 @@ final class RehearsalRun {
             gap(
                     pieces == 0
                             ? "No data piece was sampled: --pieces 0"
-                            : "No data piece was sampled: none is protected yet");
+                            : whole.isEmpty()
+                                    ? "No data piece was sampled: none is protected yet"
+                                    : "No data piece was sampled: the clients of all were revoked since");
         }
     }
 
@@ -348,10 +351,13 @@ final class RehearsalRun {
         return production.get(piece).filter(p -> p.forgotten().isPresent()).isPresent();
     }
 
-    /** The newest piece of each client, critical ones first; then the newest of the others. */
+    /** The newest piece of each client, critical ones first; then the newest of the others. None that a thief may have made. */
     private List<CatalogRow> chosen(RecordView lookup, List<CatalogRow> rows) {
+        BiPredicate<UUID, Long> revoked = lookup.state().revokedSince();
         List<CatalogRow> newest =
                 rows.stream()
+                        .filter(r ->
+                                !revoked.test(r.record().client(), r.record().backupTimeMicros()))
                         .sorted(
                                 Comparator.comparingLong(
                                                 (CatalogRow r) -> r.record().backupTimeMicros())
@@ -489,7 +495,14 @@ final class RehearsalRun {
     private List<String> found(CatalogRow row, List<String> wrong) {
         int most = Math.clamp(MAX_ALL_PROBLEMS / Math.max(1, pieces), 1, MAX_SAMPLE_PROBLEMS);
         List<String> kept = wrong.stream().limit(most).map(AgentWords::line).toList();
-        kept.forEach(p -> problem("Data piece " + row.piece() + ": " + p));
+        kept.forEach(p ->
+                problem(
+                        "Data piece "
+                                + row.piece()
+                                + " of client "
+                                + row.record().clientName()
+                                + ": "
+                                + p));
         return kept;
     }
 

@@ -238,6 +238,12 @@ class SandboxTest {
 
     /** Two protected pieces of client crit, whose agent at DR answers each sample so. */
     private RehearsalView sampled(Consumer<StreamObserver<SampleReply>> answer) throws Exception {
+        return sampled(answer, _ -> {});
+    }
+
+    private RehearsalView sampled(
+            Consumer<StreamObserver<SampleReply>> answer, Consumer<TestCluster> then)
+            throws Exception {
         TestCluster cluster = TestCluster.create();
         int port = freePort();
         cluster.put(
@@ -249,6 +255,7 @@ class SandboxTest {
             CatalogRecord row = job.row().orElseThrow();
             catalog.record(TestCluster.FIRST, new CatalogRow(row, emptyPiece(job.id(), row)));
         }
+        then.accept(cluster);
         seed(cluster);
         RehearsalGrpc.RehearsalImplBase agent =
                 new RehearsalGrpc.RehearsalImplBase() {
@@ -336,6 +343,28 @@ class SandboxTest {
         assertThat(view.rto().firstByte()).isLessThanOrEqualTo(view.rto().samples());
         assertThat(ApiJson.print(view).length() + RehearsalText.of(view).length())
                 .isLessThan(RehearsalResource.MAX_CHARS / 4);
+    }
+
+    private static void spoilt(StreamObserver<SampleReply> reply) {
+        reply.onNext(SampleReply.newBuilder().addProblems("spoilt").build());
+        reply.onCompleted();
+    }
+
+    @Test
+    void aSampleThatFailsNamesItsClient() throws Exception {
+        assertThat(sampled(SandboxTest::spoilt).problems())
+                .hasSize(2)
+                .allMatch(problem -> problem.contains("of client crit"));
+    }
+
+    @Test
+    void whatAClientMadeBeforeItsRevocationIsNoSample() throws Exception {
+        RehearsalView view =
+                sampled(
+                        SandboxTest::spoilt,
+                        cluster -> cluster.apply(cluster.revocation(TestCluster.CRIT)));
+        assertThat(view.samples()).isEmpty();
+        assertThat(view.problems()).isEmpty();
     }
 
     @Test

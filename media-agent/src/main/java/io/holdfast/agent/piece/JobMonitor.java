@@ -89,9 +89,9 @@ public final class JobMonitor {
         room = bytes;
     }
 
-    /** Lets a restore make at most so many files and folders. */
+    /** Lets a restore make at most so many files and folders; a lower limit stays. */
     public void allowEntries(long most) {
-        mostEntries = most;
+        mostEntries = Math.min(mostEntries, most);
     }
 
     /** Counts what a restore is about to make; for its walking thread alone. */
