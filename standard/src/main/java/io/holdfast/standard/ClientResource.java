@@ -25,7 +25,7 @@ import java.util.regex.Pattern;
  * @param catalog name of its catalog resource; empty for the MBR's default catalog
  * @param retired whether it is backed up no more; its pieces can be restored until they expire
  * @param rules what is left out of its backups, and more
- * @param tag of a device: the one that it must have; empty where it is believed
+ * @param tag of a device: the one that it must have; without one, no group restore gives it anything
  */
 public record ClientResource(
         String name,

@@ -65,6 +65,7 @@ class DevicesIT {
             theArticlesIdentifiersRun();
             oneDeviceGetsItsOwnBack();
             theGroupIsRestored();
+            aStolenReferencesBackupIsShownAndNotSent();
             theSiteIsLostInTheMiddle();
             aDeviceThatHasNotJoinedIsNamed();
             aRevokedReferenceSetsNobody();
@@ -227,12 +228,16 @@ class DevicesIT {
     private void theGroupIsRestored() throws Exception {
         reset();
         String passphrase = "--passphrase-file=" + cluster.passphrase;
+        tagsCountOnceTheyAreRecorded();
         assertThat(cluster.says(0, with("--dry-run")))
                 .containsPattern("thermostat-8 +WOULD_RESTORE +model-south");
+        assertThat(stops(3, with(passphrase)))
+                .contains("+ climate.conf", "--piece " + newest("model-north").piece())
+                .doesNotContain("target = 23");
         assertThat(conf("thermostat-7")).hasContent("factory");
 
         cluster.says(0, "client", "set", "thermostat-8", "--tag", NORTH);
-        assertThat(cluster.says(6, with(passphrase)))
+        assertThat(cluster.says(6, with(passphrase, seen("model-north"), seen("model-south"))))
                 .contains("1 RESTORED, 1 FAILED", "and the record has");
         assertThat(cluster.says(1, "backup", "thermostat-8")).contains("and the record has");
         assertThat(cluster.holdfast.status().alarms())
@@ -241,6 +246,7 @@ class DevicesIT {
 
         rest.put("/thermostat-8/tag", SOUTH.replace("xyz", "xyz-2"));
         assertThat(cluster.says(6, with("--dry-run"))).containsPattern("thermostat-8 +NO_MATCH");
+        cluster.says(0, "client", "set", "thermostat-8", "--tag", SOUTH.replace("xyz", "xyz-2"));
         assertThat(cluster.says(0, with(passphrase, "--match", "Acme * South=model-south")))
                 .contains("1 RESTORED, 1 UNCHANGED");
         assertRestored();
@@ -252,6 +258,49 @@ class DevicesIT {
                                         "start group restore",
                                         "end group restore")
                                 .allMatch(log::contains));
+        cluster.says(0, "client", "set", "thermostat-8", "--tag", SOUTH);
+    }
+
+    private String stops(int exit, String... command) {
+        Commands.Said said = cluster.holdfast.say(command);
+        assertThat(said.exit()).as(said.err()).isEqualTo(exit);
+        return said.err();
+    }
+
+    private String seen(String model) throws Exception {
+        return "--piece=" + newest(model).piece();
+    }
+
+    private void tagsCountOnceTheyAreRecorded() {
+        assertThat(cluster.says(1, with("--dry-run")))
+                .containsPattern("thermostat-8 +UNCONFIRMED +model-south");
+        String job =
+                Json.parse(cluster.says(0, "group", "restores", "--json"))
+                        .view()
+                        .list()
+                        .getFirst()
+                        .string("id");
+        assertThat(stops(2, "group", "restores", job, "--record-tags")).contains("--yes");
+        assertThat(cluster.says(0, "group", "restores", job, "--record-tags", "--yes"))
+                .contains("2 devices");
+    }
+
+    private void aStolenReferencesBackupIsShownAndNotSent() throws Exception {
+        reset();
+        String passphrase = "--passphrase-file=" + cluster.passphrase;
+        String good = seen("model-north");
+        Files.writeString(conf("model-north"), "target = 23\nbackdoor = on");
+        cluster.says(0, "backup", "model-north");
+
+        assertThat(stops(3, with(passphrase, "--lines")))
+                .contains("~ climate.conf", "+ backdoor = on", "settings of model-north for");
+        assertThat(conf("thermostat-7")).hasContent("factory");
+        cluster.says(0, with(passphrase, good));
+        assertRestored();
+
+        // A new backup of the settings that were chosen needs nobody.
+        Files.writeString(conf("model-north"), "target = 23");
+        cluster.says(0, "backup", "model-north");
     }
 
     private void theSiteIsLostInTheMiddle() throws Exception {

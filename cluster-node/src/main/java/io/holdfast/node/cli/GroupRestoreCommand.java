@@ -1,15 +1,20 @@
 package io.holdfast.node.cli;
 
 import com.google.protobuf.ByteString;
+import io.holdfast.agent.proto.v1.SettingsDocument;
 import io.holdfast.agent.wire.GroupOrders;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.Reference;
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Counts;
+import io.holdfast.node.api.GroupRestoreApi.DeviceResult;
 import io.holdfast.node.api.GroupRestoreApi.GroupPlan;
 import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
 import io.holdfast.node.api.GroupRestoreApi.GroupRule;
 import io.holdfast.node.api.GroupRestoreApi.GroupStart;
+import io.holdfast.node.api.GroupRestoreApi.GroupState;
 import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
+import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.ResourceView;
@@ -27,8 +32,14 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -39,11 +50,13 @@ import picocli.CommandLine.Option;
         name = "restore",
         description = {
             "Give each device of a group the settings of the reference device that has its tag, as one job.",
+            "Only a tag in the record counts. Settings that the group was not given last time are shown, and sent only when --piece names their backup.",
             "Exit code 0: every device has them. 6: some have not. 1: none has."
         },
         footer = {
             "",
             "Example: holdfast group restore --from 'Model house' --to 'New houses' --dry-run",
+            "         holdfast group restore --from 'Model house' --to 'New houses' --piece 0192...",
             "         holdfast group restore --from 'Model house' --to 'New houses' \\",
             "             --match 'Acme * User info: South=model-south'"
         })
@@ -52,7 +65,8 @@ final class GroupRestoreCommand extends ApiCommand {
             names = "--from",
             required = true,
             paramLabel = "GROUP",
-            description = "The reference devices; the newest backup of each is used.")
+            description =
+                    "The reference devices; the newest backup of each is used, unless --piece or --at says another.")
     private String from = "";
 
     @Option(
@@ -75,6 +89,19 @@ final class GroupRestoreCommand extends ApiCommand {
             paramLabel = "TIME",
             description = "The settings as they were then: yesterday, 2026-12-19, or 3h or 2d ago.")
     private @Nullable String at;
+
+    @Option(
+            names = "--piece",
+            paramLabel = "PIECE",
+            description =
+                    "A backup of a reference device whose settings you have seen, and want sent; its whole id. May be repeated.")
+    private List<UUID> seen = List.of();
+
+    @Option(
+            names = "--lines",
+            description =
+                    "Show the lines that differ from what the group was given last, secrets too. Needs the passphrase, also in a dry run. Default: at a terminal, but not in a dry run.")
+    private boolean lines;
 
     @Option(
             names = {"-n", "--dry-run"},
@@ -114,7 +141,7 @@ final class GroupRestoreCommand extends ApiCommand {
                 cluster.read(api -> api.resources(Resource.Type.CLIENT.word()));
         List<Resource> models = devices(clients, from, TagRule.MOST_REFERENCES);
         List<Resource> devices = devices(clients, to, GroupPlan.MOST_DEVICES);
-        List<PieceView> pieces = models.stream().map(model -> newest(cluster, model)).toList();
+        List<PieceView> pieces = pieces(cluster, models);
         List<TagRule> rules =
                 rules(
                         models.stream().map(Resource::name).toList(),
@@ -133,17 +160,14 @@ final class GroupRestoreCommand extends ApiCommand {
                                     tag(piece)));
         }
 
+        List<Reference> roots = dryRun && !lines ? List.of() : reviewed(cluster, pieces, output);
         UUID id = Jobs.newId();
         GroupOrders.Maker maker = new GroupOrders.Maker(id, new SecureRandom());
         String order =
                 dryRun
                         ? null
                         : base64(
-                                maker.sign(
-                                                roots(cluster, pieces),
-                                                rules,
-                                                Instant.now(),
-                                                cluster.identity())
+                                maker.sign(roots, rules, Instant.now(), cluster.identity())
                                         .toByteString());
         GroupPlan plan =
                 new GroupPlan(
@@ -205,15 +229,46 @@ final class GroupRestoreCommand extends ApiCommand {
         return devices;
     }
 
-    private PieceView newest(ClusterClient cluster, Resource model) {
+    /** One backup of each reference: the one that was named, else the newest. */
+    private List<PieceView> pieces(ClusterClient cluster, List<Resource> models) {
         long until = at == null ? Long.MAX_VALUE : PointInTime.micros(at);
-        return PiecePages.of(
-                        model.id().toString(),
-                        filter -> cluster.readNewest(true, api -> api.pieces(filter)))
-                .filter(piece -> !List.of("EXPIRED", "LOST").contains(piece.state()))
-                .filter(piece -> piece.backupTime().micros() <= until && !tag(piece).isEmpty())
-                .findFirst()
-                .orElseThrow(() -> noBackup(model.name(), at));
+        Predicate<PieceView> usable =
+                piece ->
+                        isKept(piece)
+                                && piece.backupTime().micros() <= until
+                                && !tag(piece).isEmpty();
+        Map<UUID, PieceView> named = new HashMap<>();
+        for (UUID id : Set.copyOf(seen)) {
+            PieceView piece = cluster.read(api -> api.piece(id));
+            if (!usable.test(piece)
+                    || models.stream().noneMatch(model -> model.id().equals(piece.client()))
+                    || named.put(piece.client(), piece) != null) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "Piece %s of %s cannot be a reference here; nothing was started."
+                                .formatted(id, piece.clientName()),
+                        "Name at most one backup of each device in '%s', one that is still kept%s. See: holdfast pieces"
+                                .formatted(from, at == null ? "" : " and not later than --at"));
+            }
+        }
+        return models.stream()
+                .map(model ->
+                        Optional.ofNullable(named.get(model.id()))
+                                .or(() ->
+                                        PiecePages.of(
+                                                        model.id().toString(),
+                                                        filter ->
+                                                                cluster.readNewest(
+                                                                        true,
+                                                                        api -> api.pieces(filter)))
+                                                .filter(usable)
+                                                .findFirst())
+                                .orElseThrow(() -> noBackup(model.name(), at)))
+                .toList();
+    }
+
+    private static boolean isKept(PieceView piece) {
+        return !List.of("EXPIRED", "LOST").contains(piece.state());
     }
 
     /** A backup that is made now would not be of an earlier time. */
@@ -274,11 +329,92 @@ final class GroupRestoreCommand extends ApiCommand {
         return rules;
     }
 
-    /** Opens the references. The passphrase proves, too, that each has the tag that the catalog shows. */
-    private List<Reference> roots(ClusterClient cluster, List<PieceView> pieces)
+    /**
+     * Opens the references, and says how each differs from what the group was given last. The passphrase proves, too, that each
+     * has the tag that the catalog shows.
+     *
+     * @throws Problem where one differs, and nobody has named it: its device may be stolen
+     */
+    private List<Reference> reviewed(ClusterClient cluster, List<PieceView> pieces, Output output)
             throws IOException {
-        List<Granting> sealed = cluster.read(api -> Granting.prepare(api, pieces));
-        return Granting.roots(sealed, Passphrases.read(passphraseFile, false));
+        List<Granting> sealed = new ArrayList<>(cluster.read(api -> Granting.prepare(api, pieces)));
+        List<GroupRestore> jobs = cluster.read(NodeApi::groupRestores);
+        for (PieceView piece : pieces) {
+            givenLast(jobs, to, piece.clientName())
+                    .flatMap(given -> ifKept(cluster, given))
+                    .filter(given -> given.piece().client().equals(piece.client()))
+                    .ifPresent(sealed::add);
+        }
+        List<Reference> roots = Granting.roots(sealed, Passphrases.read(passphraseFile, false));
+        Map<UUID, SettingsDocument> before = new HashMap<>();
+        for (int i = pieces.size(); i < sealed.size(); i++) {
+            before.put(sealed.get(i).piece().client(), sealed.get(i).settings(roots.get(i)));
+        }
+        boolean withLines = lines || HoldfastCommand.terminal(spec).isPresent();
+        List<PieceView> unseen = new ArrayList<>();
+        for (int i = 0; i < pieces.size(); i++) {
+            PieceView piece = pieces.get(i);
+            SettingsChanges changes =
+                    new SettingsChanges(
+                            Optional.ofNullable(before.get(piece.client())),
+                            sealed.get(i).settings(roots.get(i)));
+            boolean isNew = changes.any() && !seen.contains(piece.piece());
+            output.note(
+                    piece.clientName()
+                            + ", backup "
+                            + piece.piece()
+                            + ": "
+                            + changes.text(lines || withLines && isNew));
+            if (isNew) {
+                unseen.add(piece);
+            }
+        }
+        if (!unseen.isEmpty() && !dryRun) {
+            throw new Problem(
+                    ExitCode.REFUSED,
+                    "Nobody has chosen these settings of %s for '%s'; nothing was started."
+                            .formatted(
+                                    unseen.stream()
+                                            .map(PieceView::clientName)
+                                            .collect(Collectors.joining(", ")),
+                                    to),
+                    (withLines ? "" : "Read them with --lines. ")
+                            + "If they are right, give the command again with:"
+                            + unseen.stream()
+                                    .map(piece -> " --piece " + piece.piece())
+                                    .collect(Collectors.joining()));
+        }
+        return roots.subList(0, pieces.size());
+    }
+
+    /**
+     * The backup of a reference device that a group was given last. A job that was cancelled, or has reached nobody, says
+     * nothing of what somebody wants.
+     *
+     * @param jobs newest first
+     */
+    static Optional<UUID> givenLast(List<GroupRestore> jobs, String group, String model) {
+        return jobs.stream()
+                .filter(job -> !job.dryRun() && job.to().equals(group))
+                .filter(job ->
+                        job.state() != GroupState.CANCELLING && job.state() != GroupState.CANCELLED)
+                .filter(job -> job.counts().keySet().stream().anyMatch(DeviceResult::isGood))
+                .flatMap(job -> job.references().stream())
+                .filter(reference -> reference.client().equals(model))
+                .map(ReferenceBackup::piece)
+                .findFirst();
+    }
+
+    /** Empty where it has expired, or its storage is away: then all settings count as new. */
+    private static Optional<Granting> ifKept(ClusterClient cluster, UUID piece) {
+        try {
+            return Optional.of(cluster.read(api -> api.piece(piece)))
+                    .filter(GroupRestoreCommand::isKept)
+                    .map(view ->
+                            cluster.read(api -> Granting.prepare(api, List.of(view))).getFirst());
+        } catch (ApiException e) {
+            return Optional.empty();
+        }
     }
 
     /** For each device that has joined: its id, and a pad for its key at each site. */

@@ -14,6 +14,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -21,11 +22,12 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "restores",
         description =
-                "List the group restores; or show one with the result of each device, wait for it, or cancel it.",
+                "List the group restores; or show one with the result of each device, wait for it, cancel it, or record the tags that it has heard.",
         footer = {
             "",
             "Example: holdfast group restores",
-            "         holdfast group restores 0192 --wait"
+            "         holdfast group restores 0192 --wait",
+            "         holdfast group restores 0192 --record-tags"
         })
 final class GroupRestoresCommand extends ApiCommand {
     /** Of a larger group, a restore prints only the devices that need somebody. */
@@ -49,10 +51,18 @@ final class GroupRestoresCommand extends ApiCommand {
             description = "Ask no more devices. Those that have the new settings keep them.")
     private boolean cancel;
 
+    @Option(
+            names = "--record-tags",
+            description =
+                    "Record the tags that its UNCONFIRMED devices have said. Read them first: a tag decides whose settings a device gets.")
+    private boolean recordsTags;
+
+    @Mixin private Confirmation confirmation = new Confirmation();
+
     @Override
     int run(ClusterClient cluster, Output output) throws InterruptedException {
         if (job == null) {
-            if (waits || cancel) {
+            if (waits || cancel || recordsTags) {
                 throw new Problem(
                         ExitCode.USAGE, "Which job is meant?", "See: holdfast group restores");
             }
@@ -63,6 +73,16 @@ final class GroupRestoresCommand extends ApiCommand {
                         "group restore",
                         "holdfast group restores",
                         () -> cluster.read(NodeApi::groupRestores).stream().map(GroupRestore::id));
+        if (recordsTags) {
+            if (waits || cancel) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "--record-tags goes with neither --wait nor --cancel.",
+                        "Give one after the other.");
+            }
+            return SaidTags.record(
+                    cluster, cluster.read(api -> api.groupRestore(id)), confirmation, output);
+        }
         if (cancel) {
             var _ = cluster.write(api -> api.cancelGroupRestore(id));
         }
@@ -183,6 +203,12 @@ final class GroupRestoresCommand extends ApiCommand {
                         text.append("  as " + reference + ": " + Text.count(count) + "\n"));
         if (listed.size() < job.size()) {
             text.append("Each device: holdfast group restores ").append(job.id()).append('\n');
+        }
+        if (job.counts().containsKey(DeviceResult.UNCONFIRMED)) {
+            text.append(
+                            "An UNCONFIRMED device has only said its tag. If that is right, record it, and give the command again: holdfast group restores ")
+                    .append(job.id())
+                    .append(" --record-tags\n");
         }
         output.result(job, text.toString());
         return switch (job.state()) {

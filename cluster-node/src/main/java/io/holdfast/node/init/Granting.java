@@ -1,5 +1,9 @@
 package io.holdfast.node.init;
 
+import io.holdfast.agent.OneLine;
+import io.holdfast.agent.proto.v1.SettingsDocument;
+import io.holdfast.agent.proto.v1.SettingsPiece;
+import io.holdfast.agent.settings.SettingsPieces;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.agent.wire.Grants;
 import io.holdfast.chunk.PieceHeader;
@@ -24,6 +28,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -86,6 +91,36 @@ public record Granting(
         return Base64.getUrlEncoder()
                 .withoutPadding()
                 .encodeToString(Grants.make(header(), root, readers, operator).toByteArray());
+    }
+
+    /**
+     * What a device's piece holds. Frames name themselves, so this is what every device finds below that root.
+     *
+     * @throws ApiException FAILED when it holds no settings
+     */
+    public SettingsDocument settings(Reference root) {
+        try {
+            byte[] frames = Base64.getDecoder().decode(Objects.toString(sealed.settings(), ""));
+            return SettingsPieces.open(
+                    SettingsPiece.parseFrom(frames),
+                    header -> {
+                        if (!header.root().equals(root.id())) {
+                            throw new WrongKey("the frames: they are of another piece");
+                        }
+                        return root;
+                    });
+        } catch (IOException e) {
+            throw failed(
+                    "Backup "
+                            + piece.piece()
+                            + " of "
+                            + piece.clientName()
+                            + " holds no settings that can be read: "
+                            + OneLine.of(String.valueOf(e.getMessage()), 200)
+                            + ".",
+                    "Check that device, or take an earlier backup; see: holdfast pieces --client "
+                            + piece.clientName());
+        }
     }
 
     private PieceHeader header() throws StoreException.Corrupt {

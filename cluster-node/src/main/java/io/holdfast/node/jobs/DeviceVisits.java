@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The steps of a group restore for one device (F95): ask for its tag, compare, and on a match write. Thread-safe.
  *
- * <p>A device is held to the tag that the record has for it, and to the first one that it has answered in this job. So a
- * liar gets the settings of one kind at most, and of its own kind where an operator has recorded that.
+ * <p>The record's tag decides what a device gets. What the device says is only compared with that, or shown to an operator
+ * who may record it.
  */
 final class DeviceVisits {
     private final GroupJob job;
@@ -88,13 +88,14 @@ final class DeviceVisits {
             String tag =
                     line.read(ReadSettingsRequest.newBuilder().setIdentifier(read.toString()))
                             .getTag();
-            Optional<String> lie = SettingsJobs.lie(view, tag).or(() -> changed(device, tag));
+            Optional<String> lie = SettingsJobs.lie(view, tag);
             if (lie.isPresent()) {
                 alarms.raise("client " + view.name(), Alarms.FALSE_REPORT, lie.get());
                 return device.with(DeviceResult.FAILED, lie.get());
             }
             return matched(
                     device.tagged(tag),
+                    view.tag().isPresent(),
                     line,
                     lookup.physical(identifier(view, "WRITE", SettingsDevice.TAG_AND_SETTINGS)));
         }
@@ -108,19 +109,13 @@ final class DeviceVisits {
                 location);
     }
 
-    private static Optional<String> changed(Device device, String tag) {
-        return device.tag().isEmpty() || device.tag().equals(tag)
-                ? Optional.empty()
-                : Optional.of(
-                        "The device says that its tag is '"
-                                + tag
-                                + "', and has said another one in this job");
-    }
-
-    private Device matched(Device device, DeviceLine line, Identifier write) {
+    private Device matched(Device device, boolean recorded, DeviceLine line, Identifier write) {
         Optional<TagRule> rule = TagRule.choose(rules, device.tag());
         if (rule.isEmpty()) {
             return device.with(DeviceResult.NO_MATCH, "");
+        }
+        if (!recorded) {
+            return device.with(DeviceResult.UNCONFIRMED, "");
         }
         Carried carried = pieces.get(rule.get().reference());
         SettingsPiece piece = carried.piece();

@@ -122,7 +122,7 @@ public record GroupJob(UUID id, long version, Terms terms, Course course) {
      * One device.
      *
      * @param pads its way to the job's key, in base64; empty once it needs none
-     * @param tag the first that it has answered; empty before that
+     * @param tag that it has answered; empty before that
      */
     public record Device(
             UUID client, String pads, DeviceResult result, String tag, int tries, String message) {

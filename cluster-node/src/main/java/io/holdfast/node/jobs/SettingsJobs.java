@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * The backup and the restore of one device. A device is too small to speak to a storage, so this node carries the three
  * sealed frames of its piece there and back. Blocks; thread-safe.
  */
-final class SettingsJobs {
+public final class SettingsJobs {
     private static final Logger LOG = LoggerFactory.getLogger(SettingsJobs.class);
 
     private final Peers peers;
@@ -270,7 +270,7 @@ final class SettingsJobs {
      *
      * @throws ApiException REFUSED for another kind of piece
      */
-    static SettingsPiece fetch(Peers peers, RecordView lookup, CatalogRow row)
+    public static SettingsPiece fetch(Peers peers, RecordView lookup, CatalogRow row)
             throws RemoteException {
         if (!row.record().optional().containsKey(TagRule.FIELD)) {
             throw new ApiException(

@@ -198,7 +198,7 @@ public enum Kind {
             Field.optional(
                     "tag",
                     "TEXT",
-                    "Of a device: the tag that it must have. If it says another one, it is neither backed up nor given a group's settings."),
+                    "Of a device: its tag, which decides what a group restore gives it. If it says another one, it is neither backed up nor given anything."),
             Field.optional(
                     "retired",
                     Field.TRUTH,

@@ -7,6 +7,7 @@ import io.holdfast.agent.proto.v1.Grant;
 import io.holdfast.agent.proto.v1.LendOrder;
 import io.holdfast.agent.proto.v1.ListOrder;
 import io.holdfast.agent.proto.v1.Permit;
+import io.holdfast.agent.proto.v1.SettingsPiece;
 import io.holdfast.agent.wire.Permits;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Wire;
@@ -21,6 +22,7 @@ import io.holdfast.node.api.SealedPiece;
 import io.holdfast.node.jobs.AgentWords;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.Protector;
+import io.holdfast.node.jobs.SettingsJobs;
 import io.holdfast.node.record.AllCatalogs;
 import io.holdfast.node.record.Peers;
 import io.holdfast.node.record.RecordView;
@@ -32,6 +34,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.TagRule;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
@@ -126,19 +129,26 @@ final class PieceService {
         return view(lookup, row(lookup, id));
     }
 
-    /** Its header as the storage has it, for whoever can open it. */
+    /** Its header as the storage has it, and all of a device's piece, for whoever can open it. */
     SealedPiece sealedPiece(UUID id) {
         RecordView lookup = record.get();
         CatalogRow row = row(lookup, id);
         Identifier input = JobPlanner.readOf(Identifier.parse(row.record().location()), id);
         Endpoint storage = lookup.physicalToRead(input, id).endpoint();
+        Base64.Encoder base64 = Base64.getEncoder();
         try {
+            if (row.record().optional().containsKey(TagRule.FIELD)) {
+                SettingsPiece all = SettingsJobs.fetch(peers, lookup, row);
+                return new SealedPiece(
+                        id,
+                        base64.encodeToString(all.getHeader().toByteArray()),
+                        base64.encodeToString(all.toByteArray()));
+            }
             return peers.storage(storage)
                     .piece(row.header())
                     .map(stored ->
                             new SealedPiece(
-                                    id,
-                                    Base64.getEncoder().encodeToString(stored.header().frame())))
+                                    id, base64.encodeToString(stored.header().frame()), null))
                     .orElseThrow(() ->
                             new ApiException(
                                     ApiException.Kind.NOT_FOUND,

@@ -3,8 +3,15 @@ package io.holdfast.node.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.node.api.GroupRestoreApi.DeviceResult;
+import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
+import io.holdfast.node.api.GroupRestoreApi.GroupState;
+import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
+import io.holdfast.node.api.Moment;
 import io.holdfast.standard.TagRule;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class GroupRestoreCommandTest {
@@ -34,6 +41,39 @@ class GroupRestoreCommandTest {
                             GroupRestoreCommand.rules(MODELS, List.of("N", "S"), List.of(wrong)))
                     .hasMessageContaining("is no rule");
         }
+    }
+
+    private static GroupRestore job(
+            int piece, String to, GroupState state, boolean dryRun, DeviceResult result) {
+        ReferenceBackup south =
+                new ReferenceBackup(new UUID(0, piece), "south", "S", Moment.of(0), false);
+        return new GroupRestore(
+                new UUID(1, piece),
+                state,
+                dryRun,
+                "models",
+                to,
+                "ada",
+                Moment.of(0),
+                null,
+                List.of(south),
+                List.of(),
+                Map.of(result, 1),
+                List.of());
+    }
+
+    @Test
+    void onlyWhatThisGroupWasReallyGivenCountsAsChosen() {
+        List<GroupRestore> jobs =
+                List.of(
+                        job(1, "houses", GroupState.COMPLETE, true, DeviceResult.WOULD_RESTORE),
+                        job(2, "houses", GroupState.PREPARED, false, DeviceResult.WAITING),
+                        job(3, "houses", GroupState.CANCELLED, false, DeviceResult.RESTORED),
+                        job(4, "trial", GroupState.COMPLETE, false, DeviceResult.RESTORED),
+                        job(5, "houses", GroupState.INCOMPLETE, false, DeviceResult.RESTORED),
+                        job(6, "houses", GroupState.COMPLETE, false, DeviceResult.RESTORED));
+        assertThat(GroupRestoreCommand.givenLast(jobs, "houses", "south")).contains(new UUID(0, 5));
+        assertThat(GroupRestoreCommand.givenLast(jobs, "houses", "north")).isEmpty();
     }
 
     @Test

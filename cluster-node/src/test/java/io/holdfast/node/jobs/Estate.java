@@ -37,6 +37,7 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.GroupResource;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.RevocationResource;
 import io.holdfast.standard.TagRule;
 import io.holdfast.standard.Uuid7;
@@ -169,16 +170,21 @@ public final class Estate implements GroupRestorer.Site {
                 Optional.empty());
     }
 
-    /** Builds one more. */
+    /** Builds one more, and records its tag. */
     public House house(String tag) {
         int number = houses.size();
         Endpoint address = Endpoint.of("127.91." + number / 250 + "." + (1 + number % 250), 7890);
         House house =
                 new House(new UUID(0xe7, number), "house-%04d".formatted(number), address, tag);
-        cluster.put(device(house.name, address, "New houses").toResource(house.id));
+        cluster.put(untagged(house));
+        cluster.set(house.id, Map.of(TagRule.FIELD, tag));
         houses.add(house);
         byAddress.put(address, house);
         return house;
+    }
+
+    Resource untagged(House house) {
+        return device(house.name, house.address, "New houses").toResource(house.id);
     }
 
     /** One device. */

@@ -14,6 +14,7 @@ import static io.holdfast.node.jobs.Estate.NORTH;
 import static io.holdfast.node.jobs.Estate.SOUTH;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.holdfast.agent.proto.v1.SettingsPiece;
 import io.holdfast.node.api.GroupRestoreApi.GroupDevice;
@@ -98,7 +99,6 @@ class GroupRestorerTest {
 
     private void restoreFiveThousand() {
         House liar = estate.houses.get(10);
-        estate.cluster.set(liar.id, Map.of("tag", NORTH));
         liar.tag = SOUTH;
         estate.houses.get(4_000).silent = Integer.MAX_VALUE;
         GroupPlan plan = estate.plan(false);
@@ -203,12 +203,29 @@ class GroupRestorerTest {
     }
 
     @Test
+    void aDevicesOwnWordGetsItNothing() {
+        House stolen = estate.house(SOUTH);
+        estate.cluster.put(estate.untagged(stolen));
+        estate.house(NORTH);
+
+        assertThat(run(true).devices().getFirst().result().isGood()).isFalse();
+        GroupRestore job = run(false);
+
+        assertThat(stolen.seen).isEmpty();
+        assertThat(job.devices())
+                .extracting(d -> d.result().name(), GroupDevice::tag, GroupDevice::reference)
+                .containsExactly(
+                        tuple("UNCONFIRMED", SOUTH, "south"), tuple("RESTORED", NORTH, "north"));
+        assertThat(estate.alarms).isEmpty();
+    }
+
+    @Test
     void aLiarGetsOneKindAtMostAndHarmsNobodyElse() {
         House greedy = estate.house(NORTH);
         greedy.lost = 1;
 
-        estate.house("\u001b[2J" + SOUTH);
-        estate.house(SOUTH.repeat(100));
+        estate.house(SOUTH).tag = "\u001b[2J" + SOUTH;
+        estate.house(SOUTH).tag = SOUTH.repeat(100);
         House turning = estate.house(NORTH);
         turning.afterTag = () -> turning.tag = SOUTH;
         estate.house(SOUTH);
@@ -346,6 +363,7 @@ class GroupRestorerTest {
 
         UUID job = run(false).id();
         odd.tag = SOUTH;
+        estate.cluster.set(odd.id, Map.of("tag", SOUTH));
         assertThat(run(true).state()).isEqualTo(GroupState.COMPLETE);
         assertThat(needs(Duration.ofHours(23)))
                 .singleElement()

@@ -517,7 +517,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
 
     @Override
     public SealedPiece sealedPiece(UUID id) {
-        return answer("sealed piece " + id, new SealedPiece(id, "AAEC"));
+        return answer("sealed piece " + id, new SealedPiece(id, "AAEC", "AwQF"));
     }
 
     @Override

@@ -125,6 +125,8 @@ public interface GroupRestoreApi {
         WOULD_RESTORE,
         /** No rule fits its tag; it was sent nothing. */
         NO_MATCH,
+        /** A rule fits the tag that it says, but the record has none for it; it was sent nothing. */
+        UNCONFIRMED,
         /** It has refused, or was refused; the message says why. */
         FAILED,
         /** It does not answer, and was sent nothing. */

@@ -1,6 +1,7 @@
 package io.holdfast.node.api;
 
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The sealed beginning of a data piece. Only its client's keys and the recovery key open it; servers have
@@ -8,5 +9,6 @@ import java.util.UUID;
  *
  * @param piece which
  * @param header the PIECE frame ({@code FORMAT.md}), in base64
+ * @param settings of a device's piece: all its frames, a {@code SettingsPiece} of {@code settings.proto} in base64; else absent
  */
-public record SealedPiece(UUID piece, String header) {}
+public record SealedPiece(UUID piece, String header, @Nullable String settings) {}
