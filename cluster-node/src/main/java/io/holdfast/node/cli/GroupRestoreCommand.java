@@ -56,7 +56,8 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Example: holdfast group restore --from 'Model house' --to 'New houses' --dry-run",
-            "         holdfast group restore --from 'Model house' --to 'New houses' --piece 0192...",
+            "         holdfast group restore --from 'Model house' --to 'New houses' \\",
+            "             --piece 0192f0c4-5b1e-7a30-9c2d-41e8b7a6d503",
             "         holdfast group restore --from 'Model house' --to 'New houses' \\",
             "             --match 'Acme * User info: South=model-south'"
         })
