@@ -434,6 +434,9 @@ public final class ClientView {
                     stoodIn.getOrDefault(true, List.of()),
                     id -> pool.standIn().chunks().test(id) ? frames.number(id) : node(id, looks));
             walk(stoodIn.getOrDefault(false, List.of()), id -> walkedTo(id, looks));
+        } catch (IOException | RuntimeException e) {
+            whole = false; // nodes are known whose children were never looked at
+            throw e;
         }
     }
 

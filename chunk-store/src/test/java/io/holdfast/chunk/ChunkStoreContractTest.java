@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.chunk.ChunkStore.Tailed;
 import io.holdfast.chunk.gc.FrameSet;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
@@ -464,6 +465,26 @@ public abstract class ChunkStoreContractTest {
             send(view, data);
         }
         assertThat(view.commit(piece)).isEmpty();
+    }
+
+    @Test
+    void aWalkThatBrokeOffProvesNothing() throws Exception {
+        byte[] piece = committed(5, 3).getLast();
+        ChunkId root = PieceHeader.parse(piece).root();
+        AtomicInteger reads = new AtomicInteger();
+        ClientView.Frames frames =
+                new ClientView.LentOn(store.frames(OTHER)) {
+                    @Override
+                    public byte[] read(ChunkId id) throws IOException {
+                        if (id.equals(root) && reads.getAndIncrement() == 0) {
+                            throw new IOException("Input/output error");
+                        }
+                        return super.read(id);
+                    }
+                };
+        ClientView view = new ClientView(frames, List.of(Samples.id(piece)));
+        assertThatThrownBy(() -> view.missing(List.of(root))).isInstanceOf(IOException.class);
+        assertThat(view.commit(piece)).isNotEmpty();
     }
 
     @Test
