@@ -54,7 +54,25 @@ public final class RemoteStorage implements JobStorage {
     @Override
     public Set<ChunkId> knows(List<ChunkId> pieces) throws IOException {
         BitSet known = client.know(session, pieces);
+        if (!known.isEmpty()) {
+            Thread.ofVirtual().name("first-question").start(() -> askEarly(pieces.getFirst()));
+        }
         return known.stream().mapToObj(pieces::get).collect(Collectors.toSet());
+    }
+
+    /**
+     * A storage walks the known pieces at a session's first question. Asked now, it does so while the source is read, and not
+     * after that: a backup with few changes has no other question before its end.
+     */
+    private void askEarly(ChunkId any) {
+        try {
+            var _ = client.missing(session, List.of(any));
+        } catch (IOException | RuntimeException e) {
+            log.debug(
+                    "the next question of session {} will fail, too: {}",
+                    session.id(),
+                    e.toString());
+        }
     }
 
     @Override
