@@ -25,6 +25,9 @@ final class PutFrames {
     /** Of the context, and of the session. Protobuf keeps unknown fields at many times their size. */
     private static final int MAX_HEAD_BYTES = 1024;
 
+    /** Fields that are no frames. Each costs its reader far more than the two bytes that it may have. */
+    private static final int MAX_OTHERS = 16;
+
     private static final int FIELD_CONTEXT = 1;
     private static final int FIELD_SESSION = 2;
     private static final int FIELD_SEQUENCE = 3;
@@ -117,6 +120,7 @@ final class PutFrames {
         private byte[] buffer = BufferPool.EMPTY;
         private int[] ends = new int[1];
         private int count;
+        private int others;
 
         Reader(BufferPool pool) {
             this.pool = pool;
@@ -139,15 +143,17 @@ final class PutFrames {
         }
 
         private void field(int field, int type, InputStream stream) throws IOException {
-            if (field == FIELD_CONTEXT && type == ProtoStream.BYTES) {
+            if (field == FIELD_FRAME && type == ProtoStream.BYTES) {
+                frame(stream);
+            } else if (++others > MAX_OTHERS) {
+                throw new IOException("more than " + MAX_OTHERS + " fields beside the frames");
+            } else if (field == FIELD_CONTEXT && type == ProtoStream.BYTES) {
                 context = RequestContext.parseFrom(ProtoStream.bytes(stream, MAX_HEAD_BYTES));
             } else if (field == FIELD_SESSION && type == ProtoStream.BYTES) {
                 session =
                         UnsafeByteOperations.unsafeWrap(ProtoStream.bytes(stream, MAX_HEAD_BYTES));
             } else if (field == FIELD_SEQUENCE && type == ProtoStream.VARINT) {
                 sequence = ProtoStream.varint(stream);
-            } else if (field == FIELD_FRAME && type == ProtoStream.BYTES) {
-                frame(stream);
             } else {
                 ProtoStream.skip(stream, type);
             }

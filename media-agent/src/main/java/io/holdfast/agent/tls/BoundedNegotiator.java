@@ -47,7 +47,7 @@ final class BoundedNegotiator implements ProtocolNegotiator {
     private static final long REFUSAL_SECONDS = 5;
 
     /**
-     * Of a server: {@link OpenConnections} counts its connections, {@link FrameBuffers} what agents say there.
+     * Of a server: {@link OpenConnections} counts its connections, {@link FrameBuffers} and {@link Crumbs} what agents say there.
      *
      * @param judge refuses peers whose certificates have ended or are revoked: they are told so, and cut
      * @param roles that may call something there
@@ -79,12 +79,13 @@ final class BoundedNegotiator implements ProtocolNegotiator {
                         cutWhenRevoked(channel, session, judge);
                         PeerIdentity peer = connection.shaken(session);
                         Doorman.Guest guest = channel.attr(ServerLoops.GUEST).get();
-                        if (lets && roles.contains(peer.role())) {
+                        boolean welcome = lets && roles.contains(peer.role());
+                        if (welcome) {
                             guest.proven(peer.subject());
                         } else {
                             guest.refused(peer.subject());
                         }
-                        return letIn(peer, channel, http);
+                        return letIn(peer, channel, http, welcome, guest);
                     });
                 });
     }
@@ -128,13 +129,25 @@ final class BoundedNegotiator implements ProtocolNegotiator {
 
     /** @return what stands before HTTP/2 from now on */
     private static @Nullable ChannelHandler letIn(
-            PeerIdentity peer, Channel channel, Http2Connection http) {
+            PeerIdentity peer,
+            Channel channel,
+            Http2Connection http,
+            boolean welcome,
+            Doorman.Guest guest) {
         if (!peer.role().equals(PeerIdentity.AGENT)) {
             return null;
         }
         FrameBuffers.Kept kept = OF_AGENTS.computeIfAbsent(peer, _ -> new FrameBuffers.Kept());
         http.addListener(new BoundedStreams(peer.toString(), kept, channel));
-        return new FrameBuffers(peer.toString(), kept, true);
+        FrameBuffers frames = new FrameBuffers(peer.toString(), kept, true);
+        channel.pipeline()
+                .addFirst(
+                        new Crumbs(
+                                frames,
+                                kept.crumbs(),
+                                welcome,
+                                () -> guest.floods(peer.subject())));
+        return frames;
     }
 
     /**
@@ -154,8 +167,21 @@ final class BoundedNegotiator implements ProtocolNegotiator {
                             KnownAddresses.OF_PROCESS.add(
                                     agent, Source.of(channel.remoteAddress()));
                             http.addListener(new BoundedStreams(agent, kept, channel));
-                            return new FrameBuffers(agent, kept, false).ofAnswersOn(http);
+                            FrameBuffers frames =
+                                    new FrameBuffers(agent, kept, false).ofAnswersOn(http);
+                            channel.pipeline()
+                                    .addFirst(
+                                            new Crumbs(
+                                                    frames,
+                                                    kept.crumbs(),
+                                                    true,
+                                                    () -> slowed(agent)));
+                            return frames;
                         }));
+    }
+
+    private static void slowed(String agent) {
+        COMPLAINTS.tell("Reads " + agent + " slowly: it answers in very many small parts");
     }
 
     /** gRPC connects anew when it is sent away, and leaves it to the peer to close the old connection. */

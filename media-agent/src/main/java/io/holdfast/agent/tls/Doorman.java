@@ -223,13 +223,16 @@ public final class Doorman implements AutoCloseable {
                 judged = true;
                 begun = waste.add(from, who, nanoClock.getAsLong());
             }
-            begun.ifPresent(flood ->
-                    LOG.warn(
-                            "Port {} is flooded with connections from {}{}. Others take turns with"
-                                    + " them. Shut that out at the firewall",
-                            flood.port(),
-                            flood.from(),
-                            flood.who().isEmpty() ? "" : ", of " + flood.who()));
+            begun.ifPresent(Doorman::tell);
+        }
+
+        /** It is in, and says so much there that it is slowed. */
+        void floods(String who) {
+            Optional<Flood> begun;
+            synchronized (Doorman.this) {
+                begun = waste.name(from, who, nanoClock.getAsLong());
+            }
+            begun.ifPresent(Doorman::tell);
         }
 
         /** It is closed. Call this once. */
@@ -237,6 +240,14 @@ public final class Doorman implements AutoCloseable {
             refused("");
             admission.leave();
         }
+    }
+
+    private static void tell(Flood flood) {
+        LOG.warn(
+                "Port {} is flooded from {}{}. That is slowed; shut it out at the firewall",
+                flood.port(),
+                flood.from(),
+                flood.who().isEmpty() ? "" : ", by " + flood.who());
     }
 
     private Rate rateOf(String who, long now) {

@@ -79,6 +79,9 @@ final class FrameBuffers extends ChannelDuplexHandler {
     private boolean over;
     private long idleFrames = MOST_IDLE_FRAMES;
     private long filledNanos = System.nanoTime();
+    private long readBytes;
+    private long readFrames;
+    private long readHeaders;
 
     /** What a peer has made this process keep, on all its connections. Thread-safe. */
     static final class Kept {
@@ -95,6 +98,11 @@ final class FrameBuffers extends ChannelDuplexHandler {
         private final AtomicLong unread = new AtomicLong();
 
         private final AtomicInteger streams = new AtomicInteger();
+        private final Crumbs.Account crumbs = new Crumbs.Account(System::nanoTime);
+
+        Crumbs.Account crumbs() {
+            return crumbs;
+        }
 
         /** Open ones, see {@link BoundedStreams}. */
         AtomicInteger streams() {
@@ -167,12 +175,27 @@ final class FrameBuffers extends ChannelDuplexHandler {
         return this;
     }
 
+    /** That have come so far. */
+    long bytes() {
+        return readBytes;
+    }
+
+    long frames() {
+        return readFrames;
+    }
+
+    /** Those of the frames that begin a call or an answer. */
+    long headers() {
+        return readHeaders;
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         if (!(message instanceof ByteBuf in)) {
             context.fireChannelRead(message);
             return;
         }
+        readBytes += in.readableBytes();
         try {
             while (in.isReadable() && !over) {
                 if (passing > 0) {
@@ -198,6 +221,8 @@ final class FrameBuffers extends ChannelDuplexHandler {
     private void begin(ChannelHandlerContext context) {
         int length = (header[0] & 0xff) << 16 | (header[1] & 0xff) << 8 | header[2] & 0xff;
         boolean data = header[3] == DATA;
+        readFrames++;
+        readHeaders += header[3] == HEADERS ? 1 : 0;
         if (data && (header[4] & PADDED) != 0) {
             end(context, "it pads its messages");
             return;

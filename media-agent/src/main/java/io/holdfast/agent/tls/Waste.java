@@ -60,10 +60,21 @@ final class Waste {
         if (!waited || wasted.size() < FLOOD) {
             return Optional.empty();
         }
+        return begin(new Flood(port, from(), who()), now);
+    }
+
+    /** A peer floods on the connections that it has. @return the same as {@link #add} */
+    Optional<Flood> name(Source from, String who, long now) {
+        turn(now);
+        floodAt = now;
+        return told ? Optional.empty() : begin(new Flood(port, from.address(), who), now);
+    }
+
+    private Optional<Flood> begin(Flood begun, long now) {
         told = true;
         floodAt = now;
-        flood = new Flood(port, from(), who());
-        return Optional.of(flood);
+        flood = begun;
+        return Optional.of(begun);
     }
 
     Optional<Flood> flood(long now) {

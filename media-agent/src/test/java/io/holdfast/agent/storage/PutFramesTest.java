@@ -10,6 +10,7 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -80,6 +81,12 @@ class PutFramesTest {
         PutFrames more = parse(many.addFrames(ByteString.EMPTY).build().toByteArray());
         assertThat(more.malformed).isEqualTo("more than 4096 frames in one request");
         assertThat(more.count()).isZero();
+    }
+
+    @Test
+    void readsNoFurtherThanAFewFieldsThatAreNoFrames() {
+        byte[] contexts = "\n\0".repeat(1_000).getBytes(StandardCharsets.US_ASCII);
+        assertThat(parse(contexts).malformed).isEqualTo("more than 16 fields beside the frames");
     }
 
     private static List<ByteString> texts(PutFrames frames) {

@@ -16,6 +16,7 @@ import java.net.ServerSocket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -25,6 +26,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A stolen agent, called or calling, sends frames of HTTP/2 that no gRPC would send. */
@@ -169,6 +171,38 @@ class RawFramesTest {
             assertThat(bears(socket)).isTrue();
             byte[] oneMore = frame(HEADERS, END_HEADERS, 1 + 2 * BoundedStreams.MOST, headers);
             assertThat(bears(socket, oneMore)).isFalse();
+        }
+    }
+
+    /** HTTP/2 drops them, so no bound on memory ever counts. */
+    @Test
+    @Tag("slow")
+    void bytesOneByOneForACallThatIsOverAreReadSlowly() throws IOException {
+        try (GrpcServerHost host =
+                        GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE, "s1"))
+                                .listen(new InetSocketAddress("127.0.0.1", 0))
+                                .service(new StorageGrpc.StorageImplBase() {})
+                                .start();
+                SSLSocket socket = calling(host.port())) {
+            byte[] headers =
+                    headers(
+                            ":method", "POST",
+                            ":scheme", "https",
+                            ":path", "/no/Such",
+                            "content-type", "application/grpc",
+                            "te", "trailers");
+            socket.getOutputStream().write(frame(HEADERS, END_HEADERS, 1, headers));
+            readUntil(socket, HEADERS);
+            socket.getOutputStream().write(frame(SETTINGS, 1, 0, new byte[0])); // for the window
+            ByteArrayOutputStream crumbs = new ByteArrayOutputStream();
+            for (int i = 0; i < 4 * Crumbs.A_SECOND; i++) {
+                crumbs.writeBytes(frame(0, 0, 1, new byte[1]));
+            }
+            long began = System.nanoTime();
+            assertThat(bears(socket, crumbs.toByteArray())).isTrue();
+            // No machine is too slow for this.
+            assertThat(Duration.ofNanos(System.nanoTime() - began))
+                    .isGreaterThan(Duration.ofMillis(2_500));
         }
     }
 

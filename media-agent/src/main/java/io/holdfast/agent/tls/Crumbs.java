@@ -1,0 +1,172 @@
+package io.holdfast.agent.tls;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stands before TLS where an agent speaks, and stops reading for a while when it says much in small parts. A read, a record of
+ * TLS, a frame and a call each cost a loop microseconds however few bytes they have, and others wait for that loop. They are
+ * counted in crumbs, of about a microsecond each; each KiB that passes pays for one, so backups and restores are not slowed.
+ * Nobody is cut for it: a long listing is small parts, too. For one connection.
+ */
+final class Crumbs extends ChannelDuplexHandler {
+    /** That an agent may have unpaid, on all its connections; and how many more in a second. */
+    static final int A_SECOND = 100_000;
+
+    private static final int OF_READ = 4;
+    private static final int OF_HEADERS = 40;
+    private static final int BYTES_THAT_PAY = 1024;
+
+    /** Of a peer who may call nothing, and has only to be told so. */
+    private static final int BYTES_THAT_COST = 8;
+
+    /** What TLS adds to each record. It does not show them, but this does. */
+    private static final int RECORD_BYTES = 22;
+
+    private final FrameBuffers frames;
+    private final Account account;
+    private final boolean welcome;
+    private final Runnable floods;
+    private long reads;
+    private long readBytes;
+    private long writtenBytes;
+    private long records;
+    private long counted;
+    private boolean paused;
+    private @Nullable Future<?> pause;
+
+    /** What an agent owes. Thread-safe. */
+    static final class Account {
+        private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+
+        private final LongSupplier nanoClock;
+
+        /** When it owes nothing. */
+        private long free;
+
+        private long since;
+        private long waited;
+
+        Account(LongSupplier nanoClock) {
+            this.nanoClock = nanoClock;
+            this.since = nanoClock.getAsLong();
+            this.free = since;
+        }
+
+        /** @return for how many nanoseconds nothing is to be read */
+        synchronized long add(long crumbs) {
+            long now = nanoClock.getAsLong();
+            long owed = Math.max(0, Math.max(0, free - now) + crumbs * (SECOND / A_SECOND));
+            free = now + owed;
+            return Math.max(0, owed - SECOND);
+        }
+
+        /** A connection waits. @return true each time that they have for ten seconds of a minute */
+        synchronized boolean waits(long nanos) {
+            long now = nanoClock.getAsLong();
+            if (now - since > 60 * SECOND) {
+                since = now;
+                waited = 0;
+            }
+            waited += nanos;
+            if (waited < 10 * SECOND) {
+                return false;
+            }
+            waited = 0;
+            return true;
+        }
+    }
+
+    /**
+     * @param frames stands behind TLS on the same connection
+     * @param welcome whether the peer may call anything here
+     * @param floods told when the agent goes on and on
+     */
+    Crumbs(FrameBuffers frames, Account account, boolean welcome, Runnable floods) {
+        this.frames = frames;
+        this.account = account;
+        this.welcome = welcome;
+        this.floods = floods;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        ByteBuf read = (ByteBuf) message;
+        if (paused) {
+            // Only of a peer that has closed: then Netty reads all that is left, asked or not.
+            read.release();
+            var _ = context.close();
+            return;
+        }
+        reads++;
+        readBytes += read.readableBytes();
+        context.fireChannelRead(read);
+        count(context);
+    }
+
+    /** The first frames may have come with the end of the handshake, before this stood here. */
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        if (reads == 0 && !paused) {
+            count(context);
+        }
+        context.fireChannelReadComplete();
+    }
+
+    private void count(ChannelHandlerContext context) {
+        records = Math.max(records, (readBytes - frames.bytes()) / RECORD_BYTES);
+        long all =
+                OF_READ * reads
+                        + records
+                        + frames.frames()
+                        + OF_HEADERS * frames.headers()
+                        + (welcome
+                                ? -(readBytes + writtenBytes) / BYTES_THAT_PAY
+                                : readBytes / BYTES_THAT_COST);
+        long nanos = account.add(all - counted);
+        counted = all;
+        if (nanos > 0) {
+            paused = true;
+            context.channel().config().setAutoRead(false);
+            pause =
+                    context.executor()
+                            .schedule(
+                                    () -> {
+                                        paused = false;
+                                        context.channel().config().setAutoRead(true);
+                                    },
+                                    nanos,
+                                    TimeUnit.NANOSECONDS);
+            if (account.waits(nanos)) {
+                floods.run();
+            }
+        }
+    }
+
+    /** TLS and HTTP/2 ask for the rest of what has begun. */
+    @Override
+    public void read(ChannelHandlerContext context) {
+        if (!paused) {
+            context.read();
+        }
+    }
+
+    @Override
+    public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+        writtenBytes += message instanceof ByteBuf out ? out.readableBytes() : 0;
+        var _ = context.write(message, promise);
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext context) {
+        if (pause != null) {
+            pause.cancel(false);
+        }
+    }
+}

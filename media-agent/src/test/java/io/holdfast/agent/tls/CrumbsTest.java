@@ -1,0 +1,114 @@
+package io.holdfast.agent.tls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class CrumbsTest {
+    private static final int DATA = 0;
+    private static final int HEADERS = 1;
+
+    private long now;
+    private final Crumbs.Account account = new Crumbs.Account(() -> now);
+    private int named;
+
+    /** @param ofTls bytes of each read that TLS keeps for itself */
+    private EmbeddedChannel channel(boolean welcome, int ofTls) {
+        FrameBuffers frames = new FrameBuffers("thief", new FrameBuffers.Kept(), false);
+        EmbeddedChannel channel =
+                new EmbeddedChannel(
+                        new Crumbs(frames, account, welcome, () -> named++),
+                        new ChannelInboundHandlerAdapter() {
+                            @Override
+                            public void channelRead(ChannelHandlerContext context, Object read) {
+                                context.fireChannelRead(((ByteBuf) read).skipBytes(ofTls));
+                            }
+                        },
+                        frames);
+        channel.freezeTime();
+        return channel;
+    }
+
+    /** Sends the same read while the channel reads, and 1,000 times at most. @return how often */
+    private static int send(EmbeddedChannel channel, int ofTls, int frames, int type, int length) {
+        ByteBuf read = Unpooled.buffer().writeZero(ofTls);
+        for (int i = 0; i < frames; i++) {
+            read.writeMedium(length).writeByte(type).writeByte(0).writeInt(1).writeZero(length);
+        }
+        int sent = 0;
+        for (; sent < 1_000 && channel.config().isAutoRead(); sent++) {
+            channel.writeInbound(read.retainedDuplicate());
+            var _ = channel.releaseInbound();
+        }
+        return sent;
+    }
+
+    private void pass(EmbeddedChannel channel, int millis) {
+        now += TimeUnit.MILLISECONDS.toNanos(millis);
+        channel.advanceTimeBy(millis, TimeUnit.MILLISECONDS);
+        channel.runPendingTasks();
+    }
+
+    @Test
+    void framesOfOneByteWaitOnAllConnectionsOfAnAgentAndGoOn() {
+        EmbeddedChannel channel = channel(true, 0);
+        assertThat(send(channel, 0, 5_000, DATA, 1)).isEqualTo(21);
+        assertThat(send(channel(true, 0), 0, 1, DATA, 1)).isOne();
+        pass(channel, 500);
+        assertThat(send(channel, 0, 5_000, DATA, 1)).isEqualTo(10);
+        assertThat(channel.isOpen()).isTrue();
+        assertThat(named).isZero();
+    }
+
+    @Test
+    void soDoRecordsOfOneByte() {
+        assertThat(send(channel(true, 22 * 1_000), 22 * 1_000, 1, DATA, 991)).isLessThan(110);
+    }
+
+    @Test
+    void soDoCalls() {
+        EmbeddedChannel channel = channel(true, 0);
+        int calls = 0;
+        while (channel.config().isAutoRead() && calls < 10_000) {
+            // Each is answered, so it is no frame without a message.
+            for (int i = 0; i < 3; i++) {
+                channel.writeOutbound(Unpooled.buffer().writeZero(30));
+            }
+            channel.writeInbound(
+                    Unpooled.buffer().writeMedium(0).writeByte(HEADERS).writeByte(0).writeInt(1));
+            calls++;
+        }
+        assertThat(calls).isBetween(2_000, 2_500);
+    }
+
+    @Test
+    void aBackupNeverWaitsButWhoMayCallNothingDoes() {
+        assertThat(send(channel(true, 4 * 22), 4 * 22, 4, DATA, 16_000)).isEqualTo(1_000);
+        assertThat(account.add(Crumbs.A_SECOND)).as("it owes nothing").isZero();
+        now += TimeUnit.SECONDS.toNanos(1);
+        assertThat(send(channel(false, 4 * 22), 4 * 22, 4, DATA, 16_000)).isLessThan(20);
+    }
+
+    @Test
+    void whoGoesOnIsNamed() {
+        EmbeddedChannel channel = channel(true, 0);
+        var _ = account.add(12L * Crumbs.A_SECOND);
+        var _ = send(channel, 0, 1, DATA, 1);
+        assertThat(named).isOne();
+    }
+
+    @Test
+    void whatIsLeftOfOneWhoWaitsAndHasClosedIsNotRead() {
+        EmbeddedChannel channel = channel(true, 0);
+        var _ = account.add(Crumbs.A_SECOND);
+        var _ = send(channel, 0, 1, DATA, 1);
+        assertThat(channel.writeInbound(Unpooled.buffer().writeZero(9))).isFalse();
+        assertThat(channel.isOpen()).isFalse();
+    }
+}
