@@ -29,6 +29,7 @@ record Notice(String kind, String subject, String what, String next) {
                     "deletion-waits",
                     "disk",
                     "empty-backup",
+                    "flood",
                     "future-backup",
                     "group-incomplete",
                     "incomplete-backup",

@@ -188,7 +188,7 @@ final class Situation {
             case "not-shipped", "rpo" ->
                     state.repl().mode() == ReplState.Mode.SYNC || state.hasOneSite();
             case "no-answer" -> answers;
-            case "disk", "clock", "alert-fails", "bucket" -> learnt && answers;
+            case "disk", "clock", "alert-fails", "bucket", "flood" -> learnt && answers;
             case "damage",
                     "device-elsewhere",
                     "certificate",

@@ -74,7 +74,7 @@ public record Todo(String text, String button, String page) {
                     "record-not-copied" ->
                     new Todo(text, "See the storage", "/storage");
             case "row-set-aside" -> new Todo(text, "See the catalogs", "/catalogs");
-            case "clock", "console", "unreachable", "no-answer", "site-leaves" ->
+            case "clock", "console", "flood", "unreachable", "no-answer", "site-leaves" ->
                     new Todo(text, "See the nodes", "/cluster");
             case "certificate" -> new Todo(text, "See the certificates", "/keys");
             case "approval" ->

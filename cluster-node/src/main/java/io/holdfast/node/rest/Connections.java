@@ -89,7 +89,7 @@ final class Connections
                     stranger.closed();
                     if (shaken.isSuccess()) {
                         PeerIdentity peer = identity(tls);
-                        proven(channel, peer.subject());
+                        proven(channel, peer.uri());
                         count(channel, peer);
                     }
                 });

@@ -4,6 +4,7 @@ import io.holdfast.agent.AlarmKeeper;
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.tls.ChannelCache;
+import io.holdfast.agent.tls.Doorman;
 import io.holdfast.agent.tls.GrpcServerHost;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.RevocationList;
@@ -639,7 +640,8 @@ final class NodeServer implements AutoCloseable {
                 certificates == null ? List.of() : certificates.ending(),
                 alerts.mute(),
                 storage.folder().flatMap(FolderChunkStore::bucket).map(DataServers::bucket),
-                storage.intake(disks));
+                storage.intake(disks),
+                Doorman.floods());
     }
 
     @Override

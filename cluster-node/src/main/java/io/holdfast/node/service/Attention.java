@@ -2,6 +2,7 @@ package io.holdfast.node.service;
 
 import com.google.common.base.Suppliers;
 import io.holdfast.agent.AlarmKeeper;
+import io.holdfast.agent.tls.Flood;
 import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.RpoAtRisk;
@@ -25,6 +26,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ReplState;
 import io.holdfast.replication.state.ReturnReport;
 import io.holdfast.replication.state.StorageMove;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
@@ -39,6 +41,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Gathers what this node knows for {@link Needs}: from the record, from itself, and from what the other nodes said last.
@@ -239,6 +242,24 @@ public final class Attention {
         return RoomNeeds.senders(state, all, Shipping.revokedLately(state, clock.instant()));
     }
 
+    private static Fact flooded(String node, Flood flood, ClusterState state) {
+        RecordView lookup = RecordView.in(state);
+        List<String> there =
+                lookup.clients().stream()
+                        .map(RecordView.Client::view)
+                        .filter(client ->
+                                Stream.concat(
+                                                Stream.of(client.address()),
+                                                client.drAddress().stream())
+                                        .anyMatch(at -> at.host().equals(flood.from())))
+                        .map(ClientResource::name)
+                        .toList();
+        return new Fact.Flooded(
+                node,
+                new Flood(flood.port(), flood.from(), lookup.subject(flood.who())),
+                there.size() == 1 ? Optional.of(there.getFirst()) : Optional.empty());
+    }
+
     /** Every node's disks, clock and certificates, and whether it is there. */
     private void machines(List<Fact> facts, ClusterState state) {
         MachineReport own = machine.get();
@@ -247,6 +268,7 @@ public final class Attention {
         List<RoomNeeds.Heavy> senders = senders(own, state);
         List<Fact> disks = new ArrayList<>(RoomNeeds.disks(self, own, senders));
         mbr.get().node(self).ifPresent(node -> facts.add(bucket(node, own, state, senders)));
+        own.floods().forEach(f -> facts.add(flooded(self, f, state)));
         own.mute().forEach(m -> facts.add(new Fact.Mute(self, m)));
         own.certificates().forEach(c -> certificates.put(c.name(), c));
         for (PeerWatch.Seen seen : watch.all()) {
@@ -262,6 +284,7 @@ public final class Attention {
                     seen.description().map(SiteDescription::machine).orElse(MachineReport.NONE);
             disks.addAll(RoomNeeds.disks(node, theirs, senders));
             facts.add(bucket(seen.node(), theirs, state, senders));
+            theirs.floods().forEach(f -> facts.add(flooded(node, f, state)));
             theirs.mute().forEach(m -> facts.add(new Fact.Mute(node, m)));
             theirs.certificates().forEach(c -> certificates.putIfAbsent(c.name(), c));
             if (theirs.clockMicros() != 0) {

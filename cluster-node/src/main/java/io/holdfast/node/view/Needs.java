@@ -1,5 +1,6 @@
 package io.holdfast.node.view;
 
+import io.holdfast.agent.tls.Flood;
 import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
 import io.holdfast.node.api.MethodApi.Check;
 import io.holdfast.node.api.Sizes;
@@ -231,6 +232,9 @@ public final class Needs {
         /** A console that is not as it was meant to be: it {@code runs} with the node's own certificate, or not at all. */
         record Console(String node, boolean runs, String why) implements Fact {}
 
+        /** A flood at a port of a node, and the one client that has the address from which it comes. */
+        record Flooded(String node, Flood flood, Optional<String> client) implements Fact {}
+
         /** A client at whose agent's address nobody has listened since then. */
         record AgentSilent(String client, Endpoint address, long sinceMicros) implements Fact {}
 
@@ -398,6 +402,7 @@ public final class Needs {
                 case Fact.Bucket f -> needs.addAll(BucketNeeds.of(f, nowMicros));
                 case Fact.Index f -> index(f).ifPresent(needs::add);
                 case Fact.Clocks f -> needs.addAll(NodeNeeds.clocks(f));
+                case Fact.Flooded f -> needs.add(NodeNeeds.flooded(f));
                 case Fact.Console f -> needs.add(NodeNeeds.console(f));
                 case Fact.AgentSilent f -> ClientNeeds.silent(f, nowMicros).ifPresent(needs::add);
                 case Fact.Certificate f -> needs.add(certificate(f.ending(), nowMicros));

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The rules of {@link Needs} for a node's console and clock. Pure. */
+/** The rules of {@link Needs} for a node's console, ports and clock. Pure. */
 final class NodeNeeds {
     private NodeNeeds() {}
 
@@ -27,6 +27,24 @@ final class NodeNeeds {
                                 + f.why()
                                 + ". Mend that, and start the node again",
                 "holdfast node show " + f.node());
+    }
+
+    static Need flooded(Fact.Flooded f) {
+        String port = f.flood().port() + " of node " + f.node();
+        String who = f.flood().who();
+        return new Need(
+                "flood",
+                "port " + port,
+                "Port "
+                        + port
+                        + " is flooded, or was in the last minutes, from "
+                        + f.flood().from()
+                        + (who.isEmpty()
+                                ? f.client().map(c -> ", the address of client " + c).orElse("")
+                                : ", by " + who)
+                        + ". That is slowed, and others may wait. Shut it out at the firewall, and"
+                        + " revoke a client that is stolen",
+                "holdfast certificates");
     }
 
     /**

@@ -3,6 +3,7 @@ package io.holdfast.node.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.storage.Shares;
+import io.holdfast.agent.tls.Flood;
 import io.holdfast.node.api.MethodApi.Check;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.StatusView.Need;
@@ -109,7 +110,8 @@ class NeedsTest {
                 List.of(),
                 List.of(),
                 Optional.empty(),
-                Optional.of(new MachineReport.Intake("/data/store", refuses, List.of(senders))));
+                Optional.of(new MachineReport.Intake("/data/store", refuses, List.of(senders))),
+                List.of());
     }
 
     @Test
@@ -267,6 +269,20 @@ class NeedsTest {
         assertThat(needs(disk(3_000_000_000L, 250_000_000_000L, 0))).isEmpty();
         assertThat(needs(disk(50_000_000_000L, 250_000_000_000L, at("2026-05-01T00:00:00Z"))))
                 .isEmpty();
+    }
+
+    @Test
+    void aFloodNamesWhoIsKnown() {
+        Optional<String> lap7 = Optional.of("lap7");
+        Need need = need(new Fact.Flooded("l1", new Flood(6543, "10.1.2.3", ""), lap7));
+        assertThat(need.kind()).isEqualTo("flood");
+        assertThat(need.subject()).isEqualTo("port 6543 of node l1");
+        assertThat(need.what()).contains("from 10.1.2.3, the address of client lap7. ");
+        assertThat(
+                        need(new Fact.Flooded(
+                                        "l1", new Flood(6543, "10.1.2.3", "client db1"), lap7))
+                                .what())
+                .contains("from 10.1.2.3, by client db1. ");
     }
 
     @Test

@@ -81,9 +81,9 @@ final class BoundedNegotiator implements ProtocolNegotiator {
                         Doorman.Guest guest = channel.attr(ServerLoops.GUEST).get();
                         boolean welcome = lets && roles.contains(peer.role());
                         if (welcome) {
-                            guest.proven(peer.subject());
+                            guest.proven(peer.uri());
                         } else {
-                            guest.refused(peer.subject());
+                            guest.refused(peer.uri());
                         }
                         return letIn(peer, channel, http, welcome, guest);
                     });
@@ -142,11 +142,7 @@ final class BoundedNegotiator implements ProtocolNegotiator {
         FrameBuffers frames = new FrameBuffers(peer.toString(), kept, true);
         channel.pipeline()
                 .addFirst(
-                        new Crumbs(
-                                frames,
-                                kept.crumbs(),
-                                welcome,
-                                () -> guest.floods(peer.subject())));
+                        new Crumbs(frames, kept.crumbs(), welcome, () -> guest.floods(peer.uri())));
         return frames;
     }
 

@@ -20,6 +20,7 @@ final class Crumbs extends ChannelDuplexHandler {
     static final int A_SECOND = 100_000;
 
     private static final int OF_READ = 4;
+
     private static final int OF_HEADERS = 40;
     private static final int BYTES_THAT_PAY = 1024;
 

@@ -6,7 +6,7 @@ import io.holdfast.agent.OneLine;
  * So many connections to a port come to nothing that others wait for their turn, or an agent sends {@link Crumbs} without end.
  *
  * @param from an address, or words for several
- * @param who has shaken hands on many of those connections, as in {@code agent/ID}; empty when nobody has
+ * @param who has shaken hands on many of those connections, as the URI of a certificate or the name of a person; empty when nobody has
  */
 public record Flood(int port, String from, String who) {
     private static final int MAX_TEXT = 200;

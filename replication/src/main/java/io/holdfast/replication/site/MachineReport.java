@@ -1,6 +1,7 @@
 package io.holdfast.replication.site;
 
 import io.holdfast.agent.storage.Shares.Sender;
+import io.holdfast.agent.tls.Flood;
 import java.util.List;
 import java.util.Optional;
 
@@ -14,6 +15,7 @@ import java.util.Optional;
  * @param mute the alerts that it cannot send; the first {@value #MOST}
  * @param bucket where its store keeps its packs, if not on its disk
  * @param intake what its store takes of clients, if it has one
+ * @param floods at its ports, now or a short while ago; the first {@value #MOST}
  */
 public record MachineReport(
         long clockMicros,
@@ -21,7 +23,8 @@ public record MachineReport(
         List<Ending> certificates,
         List<Mute> mute,
         Optional<Bucket> bucket,
-        Optional<Intake> intake) {
+        Optional<Intake> intake,
+        List<Flood> floods) {
     /** How many disks, and how many certificates, are told of at most. */
     public static final int MOST = 20;
 
@@ -34,12 +37,20 @@ public record MachineReport(
     public MachineReport {
         disks = disks.stream().limit(MOST).toList();
         certificates = certificates.stream().limit(MOST).toList();
+        floods = floods.stream().limit(MOST).toList();
         mute = mute.stream().limit(MOST).toList();
     }
 
     /** Of a node that can send all alerts, and has no store. */
     public MachineReport(long clockMicros, List<Disk> disks, List<Ending> certificates) {
-        this(clockMicros, disks, certificates, List.of(), Optional.empty(), Optional.empty());
+        this(
+                clockMicros,
+                disks,
+                certificates,
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of());
     }
 
     /**

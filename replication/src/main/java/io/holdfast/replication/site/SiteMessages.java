@@ -2,6 +2,7 @@ package io.holdfast.replication.site;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.storage.Shares;
+import io.holdfast.agent.tls.Flood;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.modeswitch.SiteAck;
 import io.holdfast.replication.proto.site.v1.Bucket;
@@ -9,6 +10,7 @@ import io.holdfast.replication.proto.site.v1.CatchUp;
 import io.holdfast.replication.proto.site.v1.DescribeReply;
 import io.holdfast.replication.proto.site.v1.Disk;
 import io.holdfast.replication.proto.site.v1.Ending;
+import io.holdfast.replication.proto.site.v1.FloodedPort;
 import io.holdfast.replication.proto.site.v1.Intake;
 import io.holdfast.replication.proto.site.v1.Mute;
 import io.holdfast.replication.proto.site.v1.TailEntry;
@@ -114,6 +116,7 @@ final class SiteMessages {
                                 .bucket()
                                 .map(SiteMessages::toProto)
                                 .orElse(Bucket.getDefaultInstance()))
+                .addAllFloods(d.machine().floods().stream().map(SiteMessages::toProto).toList())
                 .setIntake(
                         d.machine()
                                 .intake()
@@ -181,8 +184,16 @@ final class SiteMessages {
                                 .map(x -> new MachineReport.Mute(x.getAlert(), x.getWhy()))
                                 .toList(),
                         of(p.getBucket()),
-                        of(p.getIntake())),
+                        of(p.getIntake()),
+                        p.getFloodsList().stream()
+                                .limit(MachineReport.MOST)
+                                .map(x -> new Flood(x.getPort(), x.getFrom(), x.getWho()))
+                                .toList()),
                 p.getMbrRevision());
+    }
+
+    private static FloodedPort toProto(Flood f) {
+        return FloodedPort.newBuilder().setPort(f.port()).setFrom(f.from()).setWho(f.who()).build();
     }
 
     private static Intake toProto(MachineReport.Intake i) {

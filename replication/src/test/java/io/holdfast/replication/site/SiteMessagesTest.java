@@ -3,6 +3,7 @@ package io.holdfast.replication.site;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.storage.Shares;
+import io.holdfast.agent.tls.Flood;
 import io.holdfast.replication.proto.site.v1.DescribeReply;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.ship.ShipStatus;
@@ -28,7 +29,8 @@ class SiteMessagesTest {
                     Optional.of(new MachineReport.Bucket("s3://backups/d1", "away", 6_000, 4711)),
                     Optional.of(
                             new MachineReport.Intake(
-                                    "/srv/d1/data", true, List.of(new Shares.Sender("c", 9, 7)))));
+                                    "/srv/d1/data", true, List.of(new Shares.Sender("c", 9, 7)))),
+                    List.of(new Flood(6543, "10.1.2.3", "ada")));
 
     private static SiteDescription description(ShipReport shipping) {
         return new SiteDescription(
@@ -73,6 +75,7 @@ class SiteMessagesTest {
                         .clearEndings()
                         .clearBucket()
                         .clearIntake()
+                        .clearFloods()
                         .build();
         assertThat(SiteMessages.of(old).shipping()).isEqualTo(ShipReport.NONE);
         assertThat(SiteMessages.of(old).machine()).isEqualTo(MachineReport.NONE);
