@@ -232,7 +232,7 @@ public final class AgentMain {
                                     new InetSocketAddress(
                                             Listening.host(config.listen().host()),
                                             config.listen().requirePort()))
-                            .service(service)
+                            .service(service, MediaAgentService.SERVERS)
                             .service(rehearsal, RehearsalService.ROLES)
                             .service(
                                     new SettingsService(

@@ -92,7 +92,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     static final int OPEN_JOBS = 64;
     private static final long EVENT_MILLIS = 250;
     private static final long STOP_MILLIS = 5_000;
-    private static final Set<String> SERVERS = Set.of(PeerIdentity.NODE);
+    static final Set<String> SERVERS = Set.of(PeerIdentity.NODE);
 
     private final Options options;
     private final ContextCheck check;

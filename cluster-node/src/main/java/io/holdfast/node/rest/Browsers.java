@@ -1,5 +1,6 @@
 package io.holdfast.node.rest;
 
+import io.holdfast.agent.tls.Doorman;
 import io.holdfast.agent.tls.OpenConnections;
 import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer;
@@ -29,7 +30,7 @@ public final class Browsers implements NettyServerCustomizer {
 
     private static final AttributeKey<Runnable> WELCOME = AttributeKey.valueOf("holdfast.welcome");
 
-    private final OpenConnections strangers = new OpenConnections();
+    private final OpenConnections strangers = new OpenConnections(Doorman.AT_ONCE);
     private final OpenConnections known = new OpenConnections();
     private final StrangersBytes sent = new StrangersBytes();
 

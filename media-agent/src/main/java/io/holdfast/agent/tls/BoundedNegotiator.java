@@ -50,7 +50,7 @@ final class BoundedNegotiator implements ProtocolNegotiator {
      * Of a server: {@link OpenConnections} counts its connections, {@link FrameBuffers} and {@link Crumbs} what agents say there.
      *
      * @param judge refuses peers whose certificates have ended or are revoked: they are told so, and cut
-     * @param roles that may call something there
+     * @param roles that may call something there; an agent is cut likewise where it may not
      */
     static BoundedNegotiator ofServer(SslContext context, Judge judge, Set<String> roles) {
         OpenConnections connections = new OpenConnections();
@@ -65,8 +65,10 @@ final class BoundedNegotiator implements ProtocolNegotiator {
                                     });
                     var _ = channel.closeFuture().addListener(_ -> connection.closed());
                     return new AfterHandshake(session -> {
+                        PeerIdentity peer = connection.shaken(session);
                         boolean lets = judge.lets(session);
-                        if (!lets) {
+                        boolean welcome = lets && roles.contains(peer.role());
+                        if (!lets || (!welcome && peer.role().equals(PeerIdentity.AGENT))) {
                             var _ =
                                     channel.eventLoop()
                                             .schedule(
@@ -77,9 +79,7 @@ final class BoundedNegotiator implements ProtocolNegotiator {
                                                     TimeUnit.SECONDS);
                         }
                         cutWhenRevoked(channel, session, judge);
-                        PeerIdentity peer = connection.shaken(session);
                         Doorman.Guest guest = channel.attr(ServerLoops.GUEST).get();
-                        boolean welcome = lets && roles.contains(peer.role());
                         if (welcome) {
                             guest.proven(peer.uri());
                         } else {
@@ -139,10 +139,10 @@ final class BoundedNegotiator implements ProtocolNegotiator {
         }
         FrameBuffers.Kept kept = OF_AGENTS.computeIfAbsent(peer, _ -> new FrameBuffers.Kept());
         http.addListener(new BoundedStreams(peer.toString(), kept, channel));
-        FrameBuffers frames = new FrameBuffers(peer.toString(), kept, true);
-        channel.pipeline()
-                .addFirst(
-                        new Crumbs(frames, kept.crumbs(), welcome, () -> guest.floods(peer.uri())));
+        FrameBuffers frames = new FrameBuffers(peer.toString(), kept, http);
+        Runnable floods = () -> guest.floods(peer.uri());
+        frames.whenCut(floods);
+        channel.pipeline().addFirst(new Crumbs(frames, kept.crumbs(), welcome, floods));
         return frames;
     }
 
@@ -163,8 +163,7 @@ final class BoundedNegotiator implements ProtocolNegotiator {
                             KnownAddresses.OF_PROCESS.add(
                                     agent, Source.of(channel.remoteAddress()));
                             http.addListener(new BoundedStreams(agent, kept, channel));
-                            FrameBuffers frames =
-                                    new FrameBuffers(agent, kept, false).ofAnswersOn(http);
+                            FrameBuffers frames = new FrameBuffers(agent, kept, http).ofAnswers();
                             channel.pipeline()
                                     .addFirst(
                                             new Crumbs(

@@ -226,7 +226,7 @@ public final class Doorman implements AutoCloseable {
             begun.ifPresent(Doorman::tell);
         }
 
-        /** It is in, and says so much there that it is slowed. */
+        /** It is in, and says so much there that it is slowed or cut. */
         void floods(String who) {
             Optional<Flood> begun;
             synchronized (Doorman.this) {

@@ -1,15 +1,16 @@
 package io.holdfast.agent.tls;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
-import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
-import io.grpc.netty.shaded.io.netty.buffer.CompositeByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
@@ -20,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * Stands between TLS and HTTP/2 where an agent speaks. What comes of a message stays in memory until somebody reads it,
  * as one object for each DATA frame, which keeps the buffer that it came in. So whoever sends a message in frames of
  * one byte, or each byte among many others, would fill a process' memory with little effort. Here the content of each
- * DATA frame gets a buffer of its own, and counts for what it takes until it is let go ({@link Kept}). Who keeps too
+ * DATA frame gets a buffer of its own, and counts for what it takes until it has been read ({@link Unparsed}). Who keeps too
  * much, or pads DATA, which no gRPC does, loses the connection.
  *
  * <p>What a peer is sent counts too, until the peer has taken it. gRPC waits with messages until there is room, but not
@@ -65,8 +66,16 @@ final class FrameBuffers extends ChannelDuplexHandler {
     /** How many of them it may send again in a second. */
     private static final int IDLE_FRAMES_A_SECOND = 200;
 
+    /** What a stream takes beside its messages, with the longest headers. */
+    private static final int STREAM_BYTES = 2 * GrpcTls.MAX_HEADER_BYTES;
+
     private final String peer;
     private final Kept kept;
+    private final Http2Connection http;
+    private final Map<Http2Stream, Unparsed> unparsed = new HashMap<>();
+    private Runnable whenCut = () -> {};
+    private @Nullable ChannelPromise lastWrite;
+    private int stream;
     private IntPredicate mayHaveHeaders = _ -> true;
     private byte[] header = new byte[HEADER_BYTES];
     private int headerRead;
@@ -85,11 +94,8 @@ final class FrameBuffers extends ChannelDuplexHandler {
 
     /** What a peer has made this process keep, on all its connections. Thread-safe. */
     static final class Kept {
-        /** Eight streams with a full message each, and half as much that waits behind them. */
-        static final long MAX_BYTES = 96L << 20;
-
-        /** Objects that a DATA frame takes until it is read, in bytes. */
-        static final int EACH_BYTES = 512;
+        /** Eight streams with the largest frame each, and a full window behind it. */
+        static final long MAX_BYTES = 104L << 20;
 
         /** All calls of an agent with an answer on its way each, many times over. */
         static final long MAX_UNREAD_BYTES = 16L << 20;
@@ -119,38 +125,34 @@ final class FrameBuffers extends ChannelDuplexHandler {
         }
     }
 
-    /** The content of one DATA frame, counted until nobody needs it. */
-    private static final class Counted extends CompositeByteBuf {
-        private final Kept kept;
-        private final int cost;
-
-        Counted(ByteBufAllocator alloc, ByteBuf content, Kept kept) {
-            super(alloc, content.isDirect(), 1, content);
-            this.kept = kept;
-            this.cost = cost(content);
-        }
-
-        @Override
-        protected void deallocate() {
-            super.deallocate();
-            kept.bytes.addAndGet(-cost);
-        }
-    }
-
-    private static int cost(ByteBuf content) {
-        return content.capacity() + Kept.EACH_BYTES;
-    }
-
     /**
      * For a new connection.
      *
      * @param peer for the log
-     * @param client whether the peer is the client, who speaks first
      */
-    FrameBuffers(String peer, Kept kept, boolean client) {
+    FrameBuffers(String peer, Kept kept, Http2Connection http) {
         this.peer = peer;
         this.kept = kept;
-        this.passing = client ? PREFACE_BYTES : 0;
+        this.http = http;
+        this.passing = http.isServer() ? PREFACE_BYTES : 0;
+        http.addListener(
+                new Http2ConnectionAdapter() {
+                    @Override
+                    public void onStreamRemoved(Http2Stream over) {
+                        Unparsed was = unparsed.remove(over);
+                        letGoWhenWritten(was == null ? 0 : was.bytes());
+                    }
+                });
+    }
+
+    /** gRPC keeps a stream that is over until its end has been written, and the peer says when that is. */
+    private void letGoWhenWritten(long bytes) {
+        if (lastWrite == null || lastWrite.isDone()) {
+            kept.bytes.addAndGet(-bytes);
+        } else {
+            kept.bytes.addAndGet(STREAM_BYTES);
+            var _ = lastWrite.addListener(_ -> kept.bytes.addAndGet(-bytes - STREAM_BYTES));
+        }
     }
 
     /**
@@ -159,20 +161,25 @@ final class FrameBuffers extends ChannelDuplexHandler {
      *
      * @return this
      */
-    FrameBuffers ofAnswersOn(Http2Connection http) {
+    FrameBuffers ofAnswers() {
         Http2Connection.PropertyKey counted = http.newKey();
         mayHaveHeaders =
                 id -> {
-                    Http2Stream stream = http.stream(id);
-                    if (stream == null) {
+                    Http2Stream answer = http.stream(id);
+                    if (answer == null) {
                         return true; // it has ended, and nothing is kept
                     }
-                    Integer before = stream.getProperty(counted);
+                    Integer before = answer.getProperty(counted);
                     int now = before == null ? 1 : before + 1;
-                    stream.setProperty(counted, now);
+                    answer.setProperty(counted, now);
                     return now <= 2;
                 };
         return this;
+    }
+
+    /** Has somebody told when the peer loses the connection for what it has sent. */
+    void whenCut(Runnable told) {
+        whenCut = told;
     }
 
     /** That have come so far. */
@@ -180,6 +187,7 @@ final class FrameBuffers extends ChannelDuplexHandler {
         return readBytes;
     }
 
+    /** Several messages in one frame count as so many. */
     long frames() {
         return readFrames;
     }
@@ -231,8 +239,12 @@ final class FrameBuffers extends ChannelDuplexHandler {
             end(context, "it sends settings, empty messages and such without end");
             return;
         }
-        if (header[3] == HEADERS
-                && !mayHaveHeaders.test(ByteBuffer.wrap(header).getInt(5) & Integer.MAX_VALUE)) {
+        stream = ByteBuffer.wrap(header).getInt(5) & Integer.MAX_VALUE;
+        if (header[3] == HEADERS && kept.bytes() > Kept.MAX_BYTES) {
+            end(context, "it has left calls that take more than " + Kept.MAX_BYTES + " bytes");
+            return;
+        }
+        if (header[3] == HEADERS && !mayHaveHeaders.test(stream)) {
             end(context, "it answers one call with headers again and again");
             return;
         }
@@ -244,11 +256,7 @@ final class FrameBuffers extends ChannelDuplexHandler {
             passing = length;
             return;
         }
-        ByteBuf own = context.alloc().buffer(length, length);
-        content = own;
-        if (kept.bytes.addAndGet(cost(own)) > Kept.MAX_BYTES) {
-            end(context, "it has begun messages that take more than " + Kept.MAX_BYTES + " bytes");
-        }
+        content = context.alloc().buffer(length, length);
     }
 
     /** A call is answered by more frames than it begins with; one that is refused, by one alone. */
@@ -272,9 +280,36 @@ final class FrameBuffers extends ChannelDuplexHandler {
             content = null;
             if (settings) {
                 boundHeaders(own);
+            } else if (!mayBeKept(own)) {
+                own.release();
+                end(
+                        context,
+                        "it has begun messages that take more than " + Kept.MAX_BYTES + " bytes");
+                return;
             }
-            context.fireChannelRead(new Counted(context.alloc(), own, kept));
+            context.fireChannelRead(own);
         }
+    }
+
+    private boolean mayBeKept(ByteBuf data) {
+        Http2Stream of = stream == 0 ? null : http.stream(stream);
+        if (of == null) {
+            return true; // it has ended, and nothing is kept
+        }
+        Unparsed rest = unparsed.computeIfAbsent(of, _ -> new Unparsed());
+        letGo(of, rest);
+        if (kept.bytes() + data.readableBytes() + Unparsed.EACH_BYTES > Kept.MAX_BYTES) {
+            unparsed.forEach(this::letGo);
+        }
+        long before = rest.bytes();
+        readFrames += Math.max(0, rest.add(data) - 1);
+        return kept.bytes.addAndGet(rest.bytes() - before) <= Kept.MAX_BYTES;
+    }
+
+    private void letGo(Http2Stream of, Unparsed rest) {
+        long before = rest.bytes();
+        rest.takenBut(http.local().flowController().unconsumedBytes(of));
+        kept.bytes.addAndGet(rest.bytes() - before);
     }
 
     private static void boundHeaders(ByteBuf settings) {
@@ -292,11 +327,10 @@ final class FrameBuffers extends ChannelDuplexHandler {
         if (message instanceof ByteBuf out && !isAnswer(out)) {
             idleFrames += 1 + (bytes >> 10);
         }
-        long cost = (long) bytes + Kept.EACH_BYTES;
+        long cost = (long) bytes + Unparsed.EACH_BYTES;
         boolean tooMuch = kept.unread.addAndGet(cost) > Kept.MAX_UNREAD_BYTES;
-        var _ =
-                context.write(
-                        message, promise.unvoid().addListener(_ -> kept.unread.addAndGet(-cost)));
+        lastWrite = promise.unvoid().addListener(_ -> kept.unread.addAndGet(-cost));
+        var _ = context.write(message, lastWrite);
         if (tooMuch && !over) {
             end(
                     context,
@@ -321,15 +355,17 @@ final class FrameBuffers extends ChannelDuplexHandler {
     private void end(ChannelHandlerContext context, String why) {
         over = true;
         COMPLAINTS.tell("Closed a connection of " + peer + ": " + why);
+        whenCut.run();
         var _ = context.close();
     }
 
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
+        unparsed.values().forEach(rest -> kept.bytes.addAndGet(-rest.bytes()));
+        unparsed.clear();
         ByteBuf own = content;
         if (own != null) {
             content = null;
-            kept.bytes.addAndGet(-cost(own));
             own.release();
         }
     }

@@ -39,7 +39,18 @@ public final class OpenConnections {
     private final Map<ByteBuffer, Deque<Connection>> strangers = new HashMap<>();
 
     private final Map<PeerIdentity, Integer> peers = new HashMap<>();
+    private final int mostStrangers;
     private int strange;
+
+    /** With {@value #STRANGERS} strangers. */
+    public OpenConnections() {
+        this(STRANGERS);
+    }
+
+    /** With fewer, where each takes more memory. */
+    public OpenConnections(int mostStrangers) {
+        this.mostStrangers = mostStrangers;
+    }
 
     /**
      * Takes in a stranger.
@@ -50,7 +61,7 @@ public final class OpenConnections {
         Connection met = new Connection(network(from), close);
         Connection gives = null;
         synchronized (this) {
-            if (strange == STRANGERS) {
+            if (strange == mostStrangers) {
                 gives =
                         strangers.values().stream()
                                 .max(Comparator.comparingInt(Deque::size))
@@ -65,7 +76,7 @@ public final class OpenConnections {
         if (gives != null) {
             COMPLAINTS.tell(
                     "Closed a connection that had not finished the handshake: "
-                            + STRANGERS
+                            + mostStrangers
                             + " others have not, either. The last is from "
                             + from);
             gives.close.run();

@@ -7,6 +7,7 @@ import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2Connection;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -20,7 +21,9 @@ class CrumbsTest {
 
     /** @param ofTls bytes of each read that TLS keeps for itself */
     private EmbeddedChannel channel(boolean welcome, int ofTls) {
-        FrameBuffers frames = new FrameBuffers("thief", new FrameBuffers.Kept(), false);
+        FrameBuffers frames =
+                new FrameBuffers(
+                        "thief", new FrameBuffers.Kept(), new DefaultHttp2Connection(false));
         EmbeddedChannel channel =
                 new EmbeddedChannel(
                         new Crumbs(frames, account, welcome, () -> named++),

@@ -6,6 +6,8 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2Connection;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2LocalFlowController;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -28,6 +30,14 @@ class FrameBuffersTest {
         frame[2] = (byte) length;
         frame[3] = (byte) type;
         frame[4] = (byte) flags;
+        return frame;
+    }
+
+    /** More of a message that never ends, on a stream that is open. */
+    private static byte[] data(int length) {
+        byte[] frame = frame(0, 0, length);
+        frame[8] = 1;
+        Arrays.fill(frame, 9, frame.length, (byte) 1);
         return frame;
     }
 
@@ -54,7 +64,17 @@ class FrameBuffersTest {
     private final FrameBuffers.Kept kept = new FrameBuffers.Kept();
 
     private EmbeddedChannel channel() {
-        return new EmbeddedChannel(new FrameBuffers("thief", kept, true));
+        return channel(new DefaultHttp2Connection(true));
+    }
+
+    private EmbeddedChannel channel(DefaultHttp2Connection http) {
+        http.local().flowController(new DefaultHttp2LocalFlowController(http));
+        try {
+            http.remote().createStream(1, false);
+        } catch (Http2Exception e) {
+            throw new AssertionError(e);
+        }
+        return new EmbeddedChannel(new FrameBuffers("thief", kept, http));
     }
 
     private static ByteBuf next(EmbeddedChannel channel) {
@@ -103,50 +123,51 @@ class FrameBuffersTest {
         contents.get(0).release();
         contents.get(2).release();
         assertThat(contents.get(1).capacity()).isEqualTo(1);
-        assertThat(kept.bytes()).isEqualTo(1 + FrameBuffers.Kept.EACH_BYTES);
         contents.get(1).release();
-        assertThat(kept.bytes()).isZero();
     }
 
     /** Each takes one byte on the wire beside its header, and some hundred in memory. */
     @Test
     void aMessageInCrumbsEndsItsConnection() {
+        EmbeddedChannel another = channel();
+        var _ = pass(another, PREFACE);
+        for (int i = 0; i < 1_000; i++) {
+            var _ = pass(another, data(16_000));
+        }
         EmbeddedChannel channel = channel();
         channel.writeInbound(Unpooled.copiedBuffer(PREFACE));
-        byte[] crumbs = join(Collections.nCopies(1_000, frame(0, 0, 1)).toArray(byte[][]::new));
+        byte[] crumbs = join(Collections.nCopies(1_000, data(1)).toArray(byte[][]::new));
         int sent = 0;
         while (channel.isOpen() && sent < 8 << 20) {
             channel.writeInbound(Unpooled.wrappedBuffer(crumbs));
             sent += 1_000;
         }
         assertThat(channel.isOpen()).isFalse();
-        assertThat(sent).isLessThan(200_000);
-        EmbeddedChannel another = channel();
-        another.writeInbound(Unpooled.copiedBuffer(join(PREFACE, frame(0, 0, 1))));
-        assertThat(another.isOpen()).as("all connections of a peer count together").isFalse();
+        assertThat(sent).as("all connections of a peer count together").isLessThan(190_000);
         var _ = another.finishAndReleaseAll();
         var _ = channel.finishAndReleaseAll();
         assertThat(kept.bytes()).isZero();
     }
 
+    /** Else he would read no refusal, and fill and end one stream after the other. */
     @Test
-    void aFrameThatIsCutOffIsLetGo() {
-        EmbeddedChannel channel = channel();
-        channel.writeInbound(
-                Unpooled.copiedBuffer(join(PREFACE, Arrays.copyOf(frame(0, 0, 16_000), 100))));
+    void aStreamThatIsOverCountsUntilItsEndIsWritten() {
+        DefaultHttp2Connection http = new DefaultHttp2Connection(true);
+        EmbeddedChannel channel = channel(http);
+        var _ = pass(channel, PREFACE, data(16_000));
+        var _ = channel.write(Unpooled.wrappedBuffer(frame(1, 5, 40)));
+        http.stream(1).close();
         assertThat(kept.bytes()).isGreaterThan(16_000);
-        var _ = channel.finishAndReleaseAll();
+        channel.flush();
         assertThat(kept.bytes()).isZero();
+        var _ = channel.finishAndReleaseAll();
     }
 
     /** HTTP/2 ends the connection when it sees how long it is. */
     @Test
-    void anImpossibleFrameTakesNoMemory() {
-        EmbeddedChannel channel = channel();
-        channel.writeInbound(
-                Unpooled.copiedBuffer(
-                        join(PREFACE, Arrays.copyOf(frame(0, 0, (1 << 24) - 1), 100))));
-        assertThat(kept.bytes()).isZero();
+    void anImpossibleFrameIsNotGathered() {
+        byte[] begun = Arrays.copyOf(frame(0, 0, (1 << 24) - 1), 100);
+        assertThat(join(pass(channel(), PREFACE, begun).toArray(byte[][]::new))).endsWith(begun);
     }
 
     /** Else each long refusal stays in memory as long as the connection does. */
@@ -231,7 +252,7 @@ class FrameBuffersTest {
     void anAnswerHasHeadersTwiceAtMost() throws Exception {
         DefaultHttp2Connection http = new DefaultHttp2Connection(false);
         EmbeddedChannel channel =
-                new EmbeddedChannel(new FrameBuffers("thief", kept, false).ofAnswersOn(http));
+                new EmbeddedChannel(new FrameBuffers("thief", kept, http).ofAnswers());
         http.local().createStream(0x01010101, true); // the stream of such a frame
         byte[] headers = frame(1, 4, 100);
         var _ = pass(channel, headers, headers);

@@ -1,6 +1,7 @@
 package io.holdfast.agent.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 import io.grpc.ManagedChannel;
 import io.holdfast.agent.proto.v1.DescribeRequest;
@@ -28,10 +29,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A stolen agent, called or calling, sends frames of HTTP/2 that no gRPC would send. */
 class RawFramesTest {
     private static final int HEADERS = 1;
+    private static final int RESET = 3;
     private static final int SETTINGS = 4;
     private static final int PUSH_PROMISE = 5;
     private static final int PING = 6;
@@ -152,9 +156,7 @@ class RawFramesTest {
         try (GrpcServerHost host =
                         GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE, "s1"))
                                 .listen(new InetSocketAddress("127.0.0.1", 0))
-                                .service(
-                                        new StorageGrpc.StorageImplBase() {},
-                                        Set.of(PeerIdentity.NODE))
+                                .service(new StorageGrpc.StorageImplBase() {})
                                 .start();
                 SSLSocket socket = calling(host.port())) {
             byte[] headers =
@@ -174,7 +176,7 @@ class RawFramesTest {
         }
     }
 
-    /** HTTP/2 drops them, so no bound on memory ever counts. */
+    /** He ends each call before a bound on memory counts. */
     @Test
     @Tag("slow")
     void bytesOneByOneForACallThatIsOverAreReadSlowly() throws IOException {
@@ -191,18 +193,74 @@ class RawFramesTest {
                             ":path", "/no/Such",
                             "content-type", "application/grpc",
                             "te", "trailers");
-            socket.getOutputStream().write(frame(HEADERS, END_HEADERS, 1, headers));
-            readUntil(socket, HEADERS);
             socket.getOutputStream().write(frame(SETTINGS, 1, 0, new byte[0])); // for the window
             ByteArrayOutputStream crumbs = new ByteArrayOutputStream();
-            for (int i = 0; i < 4 * Crumbs.A_SECOND; i++) {
-                crumbs.writeBytes(frame(0, 0, 1, new byte[1]));
+            for (int call = 1; call < 8; call += 2) {
+                crumbs.writeBytes(frame(HEADERS, END_HEADERS, call, headers));
+                for (int i = 0; i < Crumbs.A_SECOND; i++) {
+                    crumbs.writeBytes(frame(0, 0, call, new byte[1]));
+                }
+                crumbs.writeBytes(frame(RESET, 0, call, new byte[4]));
             }
             long began = System.nanoTime();
             assertThat(bears(socket, crumbs.toByteArray())).isTrue();
             // No machine is too slow for this.
             assertThat(Duration.ofNanos(System.nanoTime() - began))
                     .isGreaterThan(Duration.ofMillis(2_500));
+        }
+    }
+
+    /** Netty and gRPC copy frames, small ones to the heap, and let go of them long before anybody reads the message. */
+    @ParameterizedTest
+    @ValueSource(ints = {1_000, 16_000})
+    @Tag("slow")
+    void messagesThatNeverEndAreBoundedInFramesOfEverySize(int bytes) throws IOException {
+        try (GrpcServerHost host =
+                        GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE, "s1"))
+                                .listen(new InetSocketAddress("127.0.0.1", 0))
+                                .service(new StorageGrpc.StorageImplBase() {})
+                                .start();
+                SSLSocket socket = calling(host.port())) {
+            readUntil(socket, SETTINGS);
+            readUntil(socket, SETTINGS); // the answer to ours
+            socket.getOutputStream().write(frame(SETTINGS, 1, 0, new byte[0]));
+            byte[] headers =
+                    headers(
+                            ":method", "POST",
+                            ":scheme", "https",
+                            ":path", "/" + StorageGrpc.getHaveMethod().getFullMethodName(),
+                            "content-type", "application/grpc",
+                            "te", "trailers");
+            byte[] prefix = ByteBuffer.allocate(5).put((byte) 0).putInt(8_000_000).array();
+            long kept = 0;
+            for (int call = 1; kept <= FrameBuffers.Kept.MAX_BYTES; call += 2) {
+                socket.getOutputStream().write(frame(HEADERS, END_HEADERS, call, headers));
+                socket.getOutputStream().write(frame(0, 0, call, prefix));
+                ByteArrayOutputStream half = new ByteArrayOutputStream();
+                while (half.size() < 3_000_000) {
+                    half.writeBytes(frame(0, 0, call, new byte[bytes]));
+                }
+                if (!takes(socket, half.toByteArray()) || !takes(socket, half.toByteArray())) {
+                    assertThat(kept).as("before it was cut").isGreaterThan(30_000_000);
+                    return;
+                }
+                kept += 6_000_000;
+            }
+            fail("The server keeps " + kept + " bytes");
+        }
+    }
+
+    /** As {@link #bears}, for more often than a server lets itself be pinged. */
+    private static boolean takes(SSLSocket socket, byte[] frames) throws IOException {
+        try {
+            socket.getOutputStream().write(frames);
+            socket.getOutputStream().write(frame(SETTINGS, 0, 0, new byte[0]));
+            readUntil(socket, SETTINGS);
+            return true;
+        } catch (SocketTimeoutException e) {
+            throw e;
+        } catch (IOException cut) {
+            return false;
         }
     }
 
