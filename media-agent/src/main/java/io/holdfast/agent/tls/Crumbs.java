@@ -19,6 +19,7 @@ final class Crumbs extends ChannelDuplexHandler {
     /** That an agent may have unpaid, on all its connections; and how many more in a second. */
     static final int A_SECOND = 100_000;
 
+    /** Of a short one: a backup may come packet by packet. */
     private static final int OF_READ = 4;
 
     private static final int OF_HEADERS = 40;
@@ -105,7 +106,7 @@ final class Crumbs extends ChannelDuplexHandler {
             var _ = context.close();
             return;
         }
-        reads++;
+        reads += read.readableBytes() < BYTES_THAT_PAY ? 1 : 0;
         readBytes += read.readableBytes();
         context.fireChannelRead(read);
         count(context);
@@ -114,7 +115,7 @@ final class Crumbs extends ChannelDuplexHandler {
     /** The first frames may have come with the end of the handshake, before this stood here. */
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
-        if (reads == 0 && !paused) {
+        if (readBytes == 0 && !paused) {
             count(context);
         }
         context.fireChannelReadComplete();

@@ -93,6 +93,7 @@ class CrumbsTest {
     @Test
     void aBackupNeverWaitsButWhoMayCallNothingDoes() {
         assertThat(send(channel(true, 4 * 22), 4 * 22, 4, DATA, 16_000)).isEqualTo(1_000);
+        assertThat(send(channel(true, 0), 0, 1, DATA, 1_400)).isEqualTo(1_000);
         assertThat(account.add(Crumbs.A_SECOND)).as("it owes nothing").isZero();
         now += TimeUnit.SECONDS.toNanos(1);
         assertThat(send(channel(false, 4 * 22), 4 * 22, 4, DATA, 16_000)).isLessThan(20);
