@@ -220,9 +220,14 @@ class RunbooksIT {
                 0,
                 "group add laptops --schedule nightly --policy unlocked --device backup-media"
                         .split(" "));
-        cluster.holdfast.addClient(
-                "lap7", his, "--address", cluster.local(24) + ":3456", "--group", "laptops");
-        cluster.launch.agent("lap7-local");
+        Said added =
+                machines.type(
+                        "",
+                        "holdfast client add lap7 --invite --group laptops --source %s --address %s:3456"
+                                .formatted(his, cluster.local(24)));
+        assertThat(added.exit()).as("%s", added).isZero();
+        String line = added.out().lines().filter(l -> l.endsWith(" join")).findAny().orElseThrow();
+        assertThat(machines.type("lap7", line.strip()).exit()).isZero();
         try (DiskFull disk = smallDisk(400L << 20, 120L << 20)) {
             TreeChanges.writeRandom(his.resolve("first"), 20L << 20, 2);
             cluster.await(() -> cluster.holdfast.say("backup", "lap7"), said -> said.exit() == 0);
