@@ -1,6 +1,7 @@
 package io.holdfast.agent.pki;
 
 import io.holdfast.standard.FormatException;
+import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
@@ -8,7 +9,10 @@ import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
+import java.security.interfaces.ECPublicKey;
+import java.security.spec.ECFieldFp;
 import java.security.spec.ECGenParameterSpec;
+import java.security.spec.EllipticCurve;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.Base64;
@@ -47,10 +51,20 @@ public final class Keys {
         } catch (GeneralSecurityException | RuntimeException e) {
             throw refused("public key");
         }
-        if (!print(key).startsWith(P256)) {
+        if (!print(key).startsWith(P256) || !isOnCurve((ECPublicKey) key)) {
             throw refused("public key");
         }
         return key;
+    }
+
+    /** The JDK looks only when a key is used, and would then fail whoever seals something for many. */
+    private static boolean isOnCurve(ECPublicKey key) {
+        EllipticCurve curve = key.getParams().getCurve();
+        BigInteger prime = ((ECFieldFp) curve.getField()).getP();
+        BigInteger x = key.getW().getAffineX();
+        BigInteger y = key.getW().getAffineY();
+        BigInteger right = x.pow(3).add(curve.getA().multiply(x)).add(curve.getB());
+        return x.max(y).compareTo(prime) < 0 && y.pow(2).subtract(right).mod(prime).signum() == 0;
     }
 
     /** Reads a private key. @throws FormatException when it is none */
