@@ -18,6 +18,7 @@ import jakarta.inject.Singleton;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -89,7 +90,7 @@ final class Connections
                     stranger.closed();
                     if (shaken.isSuccess()) {
                         PeerIdentity peer = identity(tls);
-                        proven(channel, peer.uri());
+                        guest(channel).ifPresent(guest -> guest.proven(peer));
                         count(channel, peer);
                     }
                 });
@@ -120,10 +121,11 @@ final class Connections
 
     /** The peer of a connection has shown who he is, and may be here. */
     static void proven(Channel channel, String who) {
-        Doorman.Guest guest = channel.attr(GUEST).get();
-        if (guest != null) {
-            guest.proven(who);
-        }
+        guest(channel).ifPresent(guest -> guest.proven(who));
+    }
+
+    private static Optional<Doorman.Guest> guest(Channel channel) {
+        return Optional.ofNullable(channel.attr(GUEST).get());
     }
 
     /** At once: {@code channel.close()} asks TLS, which waits for a peer that says nothing. */

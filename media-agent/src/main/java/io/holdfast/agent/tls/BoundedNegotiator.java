@@ -81,7 +81,7 @@ final class BoundedNegotiator implements ProtocolNegotiator {
                         cutWhenRevoked(channel, session, judge);
                         Doorman.Guest guest = channel.attr(ServerLoops.GUEST).get();
                         if (welcome) {
-                            guest.proven(peer.uri());
+                            guest.proven(peer);
                         } else {
                             guest.refused(peer.uri());
                         }

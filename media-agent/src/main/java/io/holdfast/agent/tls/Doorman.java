@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each takes a turn. There are {@value #AT_ONCE} at once and {@value #A_SECOND} more a second, and who proves who he is
  * gives his back. So a crowd of honest peers gets in as fast as the process can shake hands, also from one address, and only
- * what comes to nothing is paced. Those of one peer beyond {@value #OF_PEER_A_SECOND} a second count as nothing, too.
+ * what comes to nothing is paced. Those of one agent or person beyond {@value #OF_PEER_A_SECOND} a second count as nothing, too.
  *
  * <p>Who finds no turn waits, unread, in a {@link WaitingLine}: {@link KnownAddresses} take turns with all others, and
  * those by network and then by address. Thread-safe.
@@ -38,6 +38,8 @@ public final class Doorman implements AutoCloseable {
     static final int OF_PEER_A_SECOND = 10;
 
     private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(GrpcTls.HANDSHAKE_SECONDS);
+    private static final Set<String> SERVERS =
+            Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE, PeerIdentity.PORTAL);
     private static final int PEERS = 1024;
     private static final Logger LOG = LoggerFactory.getLogger(Doorman.class);
     private static final Set<Doorman> ALL = ConcurrentHashMap.newKeySet();
@@ -183,11 +185,20 @@ public final class Doorman implements AutoCloseable {
             this.turnAway = turnAway;
         }
 
-        /** It has shown a certificate, a session or an invitation that is good here. */
+        /** It has shown a certificate that is good here. Servers act for many, and may come as often as they like. */
+        public void proven(PeerIdentity peer) {
+            proven(peer.uri(), SERVERS.contains(peer.role()));
+        }
+
+        /** It has shown a session or an invitation that is good here. */
         public void proven(String who) {
+            proven(who, false);
+        }
+
+        private void proven(String who, boolean server) {
             synchronized (Doorman.this) {
                 long now = nanoClock.getAsLong();
-                if (!judged && rateOf(who, now).take(now)) {
+                if (!judged && (server || rateOf(who, now).take(now))) {
                     judged = true;
                     known.add(who, from);
                     if (line.size() == 0) {

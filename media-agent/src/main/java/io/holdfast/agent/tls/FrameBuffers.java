@@ -356,7 +356,7 @@ final class FrameBuffers extends ChannelDuplexHandler {
         over = true;
         COMPLAINTS.tell("Closed a connection of " + peer + ": " + why);
         whenCut.run();
-        var _ = context.close();
+        BoundedNegotiator.cut(context.channel());
     }
 
     @Override

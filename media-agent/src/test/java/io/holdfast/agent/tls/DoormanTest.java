@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -148,6 +149,16 @@ class DoormanTest {
                 .isLessThanOrEqualTo(paced(Doorman.A_SECOND) + paced(Doorman.OF_PEER_A_SECOND));
         assertServed(honest);
         assertThat(doorman.flood().orElseThrow().who()).isEqualTo("agent/evil");
+    }
+
+    @Test
+    void aPortalComesAsOftenAsItLikes() {
+        PeerIdentity portal = new PeerIdentity(new UUID(1, 1), PeerIdentity.PORTAL, "p1");
+        Visitors calls =
+                new Visitors(0, 1_000, 1_000, _ -> "10.1.2.3", _ -> guest -> guest.proven(portal));
+        run();
+        assertThat(calls.in).isEqualTo(1_000);
+        assertThat(calls.longestWait).isZero();
     }
 
     @Test

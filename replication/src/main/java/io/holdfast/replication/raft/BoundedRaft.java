@@ -95,7 +95,7 @@ final class BoundedRaft implements ProtocolNegotiator {
                                 if (shaken.isSuccess()) {
                                     channel.pipeline().remove(this);
                                     PeerIdentity peer = met.shaken(tls.engine().getSession());
-                                    channel.attr(RaftLoops.GUEST).get().proven(peer.uri());
+                                    channel.attr(RaftLoops.GUEST).get().proven(peer);
                                 }
                             });
         }
