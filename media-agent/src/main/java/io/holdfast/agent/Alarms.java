@@ -21,6 +21,9 @@ public interface Alarms {
     /** What an agent has sent to be stored is no frame, or no frame that it may send so. */
     String NO_FRAME = "no-frame";
 
+    /** An agent keeps a storage at work far beyond what it backs up or restores. */
+    String BUSY = "busy";
+
     /** A request to the REST API that is not for whoever sends it. */
     String REQUEST = "request";
 

@@ -50,6 +50,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
     private final Sessions sessions;
     private final Alarms alarms;
     private final Slots streams;
+    private final Efforts.Effort effort;
     private final long unsyncedBound;
     private final PeerIdentity peer;
     private final boolean agent;
@@ -77,6 +78,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
             Sessions sessions,
             Alarms alarms,
             Slots streams,
+            Efforts.Effort effort,
             long unsyncedBound,
             PeerIdentity peer,
             ServerCallStreamObserver<PutReply> replies) {
@@ -85,6 +87,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
         this.sessions = sessions;
         this.alarms = alarms;
         this.streams = streams;
+        this.effort = effort;
         this.unsyncedBound = unsyncedBound;
         this.peer = peer;
         this.agent = peer.role().equals(PeerIdentity.AGENT);
@@ -142,6 +145,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
         }
         session.send(frames.count(), bytes, frameBytes);
         requireRoom(session, frames.count(), bytes);
+        effort.sent(frameBytes);
         FrameSet taken = new FrameSet();
         offered = appended + frames.count();
         session.times.append(() -> {

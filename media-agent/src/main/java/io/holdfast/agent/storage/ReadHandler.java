@@ -43,6 +43,7 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
     private final ContextCheck check;
     private final Sessions sessions;
     private final Slots streams;
+    private final Efforts.Effort effort;
     private final PeerIdentity peer;
     private final ServerCallStreamObserver<ReadReply> replies;
     private final ArrayDeque<ChunkId> wanted = new ArrayDeque<>();
@@ -52,20 +53,25 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
     private boolean asked;
     private boolean together;
 
+    /** How long it has read for a restore. */
+    private long lentNanos;
+
     ReadHandler(
             ContextCheck check,
             Sessions sessions,
             Slots streams,
+            Efforts.Effort effort,
             PeerIdentity peer,
             ServerCallStreamObserver<ReadReply> replies) {
         this.check = check;
         this.sessions = sessions;
         this.streams = streams;
+        this.effort = effort;
         this.peer = peer;
         this.replies = replies;
         replies.setOnReadyThreshold(READY_BYTES);
         replies.setOnReadyHandler(this::pump);
-        replies.setOnCancelHandler(this::end);
+        replies.setOnCancelHandler(this::cancelled);
         replies.disableAutoRequest();
         ask();
     }
@@ -99,7 +105,14 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
     }
 
     @Override
-    public void onError(Throwable cancelled) {
+    public void onError(Throwable why) {
+        cancelled();
+    }
+
+    /** Also after the last reply, while that has not left. */
+    private void cancelled() {
+        effort.wasted(lentNanos);
+        lentNanos = 0;
         end();
     }
 
@@ -113,7 +126,7 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
         try {
             Sessions.Use current = use;
             while (!ended && current != null && !wanted.isEmpty() && replies.isReady()) {
-                reply(current.session());
+                replyInTime(current.session());
                 sessions.weigh(current.session());
             }
         } catch (IOException | RuntimeException e) {
@@ -127,6 +140,18 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
             replies.onCompleted();
         } else if (wanted.size() < MAX_IDS && !halfClosed) {
             ask();
+        }
+    }
+
+    private void replyInTime(Sessions.Session session) throws IOException {
+        if (session.purpose == Purpose.RESTORE && !session.ticket.getNamesOnly()) {
+            lentNanos += effort.lent(() -> reply(session));
+        } else {
+            var _ =
+                    effort.counted(() -> {
+                        reply(session);
+                        return true;
+                    });
         }
     }
 

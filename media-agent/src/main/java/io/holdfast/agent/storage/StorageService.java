@@ -66,6 +66,7 @@ import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -89,7 +90,7 @@ import java.util.function.Supplier;
  * </table>
  *
  * Whose higher epoch is obeyed: {@link ContextCheck}. Each client has a part of the sessions, streams and
- * calls ({@link StorageLimits}).
+ * calls ({@link StorageLimits}), and of the time ({@link Efforts}).
  */
 public final class StorageService implements BindableService, JobSessions, AutoCloseable {
     /** The roles to serve this to. */
@@ -125,6 +126,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private final Slots readStreams;
     private final Slots calls;
     private final Commits commits;
+    private final Efforts efforts;
     private final Turns reading = new Turns();
     private final BufferPool buffers;
     private final ScheduledExecutorService sweeper;
@@ -220,6 +222,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         limits.readStreams(),
                         limits.each(limits.readStreams()));
         this.calls = new Slots("calls", limits.calls(), limits.each(limits.calls()));
+        this.efforts = new Efforts(alarms, nanoClock, LockSupport::parkNanos);
         this.buffers = new BufferPool(limits.putStreams());
         this.sweeper =
                 Executors.newSingleThreadScheduledExecutor(
@@ -319,6 +322,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                 sessions,
                 alarms,
                 putStreams,
+                efforts.of(PeerIdentity.current()),
                 limits.unsyncedBytes(),
                 PeerIdentity.current(),
                 (ServerCallStreamObserver<PutReply>) replies);
@@ -336,7 +340,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                     PeerIdentity peer = PeerIdentity.current();
                     calls.take(peer);
                     try {
-                        return call.answer();
+                        return efforts.of(peer).counted(call);
                     } finally {
                         calls.give(peer);
                     }
@@ -425,6 +429,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                     check,
                     sessions,
                     readStreams,
+                    efforts.of(PeerIdentity.current()),
                     PeerIdentity.current(),
                     (ServerCallStreamObserver<ReadReply>) replies);
         }

@@ -22,6 +22,7 @@ final class FaultyStore implements ChunkStore {
     final AtomicInteger released = new AtomicInteger();
     volatile Fault onAppend = NONE;
     volatile Fault onSync = NONE;
+    volatile Fault onRead = NONE;
 
     /** Free bytes of a disk of 1,000,000 bytes; negative: what the store says. */
     volatile long freeBytes = -1;
@@ -67,6 +68,12 @@ final class FaultyStore implements ChunkStore {
             public int append(byte[] frame, int offset, int length) throws IOException {
                 onAppend.strike();
                 return super.append(frame, offset, length);
+            }
+
+            @Override
+            public byte[] read(ChunkId id) throws IOException {
+                onRead.strike();
+                return super.read(id);
             }
 
             @Override

@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.TestKeys;
@@ -51,6 +54,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -99,6 +103,94 @@ class StolenAgentTest extends StorageContract {
         service.sessions.clientBytes = 1_000;
         putAll(evil, evil.openSession(new UUID(8, 1), OUTPUT, Purpose.BACKUP, ticket), frames);
         assertThat(service.openSessions()).as("two go on, however heavy").isEqualTo(1 + 2);
+    }
+
+    /** A piece of agent evil, in a store of which each read takes ten seconds. */
+    private TestFrames.Piece onASlowDisk() throws RemoteException {
+        TestFrames.Piece piece = TestFrames.piece(1, 1, 100);
+        StorageClient evil = evil();
+        StorageSession session = open(backupTicket(1, "evil"));
+        putAll(evil, session, piece.below());
+        var _ = evil.commitPiece(session, piece.header());
+        evil.closeSession(session);
+        store.onRead = () -> nanos.addAndGet(TimeUnit.SECONDS.toNanos(10));
+        return piece;
+    }
+
+    private TicketBody.Builder naming(TestFrames.Piece piece, TicketBody.Builder ticket) {
+        return ticket.setPieces(Wire.bytes(List.of(TestFrames.id(piece.header()))));
+    }
+
+    @Test
+    void whoReadsAManifestWithoutEndIsNamed() throws Exception {
+        TestFrames.Piece piece = onASlowDisk();
+        StorageClient evil = evil();
+        StorageSession session = open(naming(piece, backupTicket(1, "evil")));
+        for (int i = 0; i < 40; i++) {
+            var _ = evil.read(session, TestFrames.id(piece.header()));
+        }
+        assertAlarm("busy");
+    }
+
+    @Test
+    void soIsWhoHasHisPieceWalkedForSessionAfterSession() throws Exception {
+        TestFrames.Piece piece = onASlowDisk();
+        StorageClient evil = evil();
+        Ticket ticket = sign(naming(piece, backupTicket(1, "evil")));
+        for (int i = 0; i < 12; i++) {
+            StorageSession session =
+                    evil.openSession(new UUID(8, 1), OUTPUT, Purpose.BACKUP, ticket);
+            assertThat(evil.missing(session, piece.belowIds()).isEmpty()).isTrue();
+            evil.closeSession(session);
+        }
+        assertAlarm("busy");
+    }
+
+    @Test
+    void aRestoreMayTakeAnyTimeUnlessItThrowsAwayWhatWasRead() throws Exception {
+        TestFrames.Piece piece = onASlowDisk();
+        ChunkId header = TestFrames.id(piece.header());
+        StorageClient evil = evil();
+        UUID job = new UUID(8, 2);
+        StorageSession session =
+                evil.openSession(
+                        job,
+                        INPUT,
+                        Purpose.RESTORE,
+                        sign(naming(piece, ticket(job, "evil", Purpose.RESTORE))));
+        for (int i = 0; i < 40; i++) {
+            var _ = evil.read(session, header);
+        }
+        assertThat(alarms.alarms()).isEmpty();
+
+        var channel = channel(PeerIdentity.AGENT, "evil");
+        ReadRequest request =
+                ReadRequest.newBuilder()
+                        .setContext(Wire.contexts(PKI.cluster, epoch::get).get())
+                        .setSession(Wire.bytes(session.id()))
+                        .setIds(Wire.bytes(List.of(header)))
+                        .build();
+        for (int i = 0; i < 500 && alarms.alarms().isEmpty(); i++) {
+            var answered = new CompletableFuture<Void>();
+            var call = channel.newCall(StorageGrpc.getReadMethod(), CallOptions.DEFAULT);
+            call.start(
+                    new ClientCall.Listener<>() {
+                        @Override
+                        public void onHeaders(Metadata headers) {
+                            answered.complete(null);
+                        }
+
+                        @Override
+                        public void onClose(Status status, Metadata trailers) {
+                            answered.complete(null);
+                        }
+                    },
+                    new Metadata());
+            call.sendMessage(request);
+            answered.join();
+            call.cancel("it has cost enough", null);
+        }
+        assertAlarm("busy");
     }
 
     private StorageClient evil() {
