@@ -195,9 +195,10 @@ final class SimOperator {
         }
     }
 
+    /** A DR site that is being removed is no second site: without one, only {@code recover} helps, which is not simulated. */
     private boolean wholeElsewhere(Site site) {
         for (SimMember m : world.members) {
-            if (m.site() != site && !m.admitted) {
+            if (m.site() != site && (!m.admitted || (m.site() == Site.DR && m.config.leaves()))) {
                 return false;
             }
         }
