@@ -4,6 +4,7 @@ import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
+import io.holdfast.node.record.Pools;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.replication.raft.Written;
 import io.holdfast.replication.state.Awaited;
@@ -17,6 +18,7 @@ import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -38,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * before it takes one), the other site's catalog has its row, and the job's record is acknowledged by
  * the other site. The mark is shown once it is acknowledged there itself.
  *
- * <p>Runs on the active leader. A round asks each store once, and the catalog for each piece that the store has. Its marks are written side by
+ * <p>Runs on the active leader. A round asks each store once, a pool for each client apart ({@link ClientProofs}), and the catalog for each piece that the store has. Its marks are written side by
  * side, as backups end side by side: one after the other they would fall behind all night.
  */
 public final class Protector {
@@ -53,6 +55,7 @@ public final class Protector {
     private final ClusterLog log;
     private final Peers peers;
     private final ProtectionMarks marks = new ProtectionMarks();
+    private final ClientProofs proofs = new ClientProofs(Duration.ofSeconds(1), System::nanoTime);
     private volatile BooleanSupplier isOtherSiteHurt = () -> false;
 
     public Protector(ClusterLog log, Peers peers) {
@@ -80,20 +83,36 @@ public final class Protector {
             return 0;
         }
         RecordView lookup = RecordView.in(state);
-        if (log.protectedIndex() < index) {
-            try {
-                if (!log.awaitProtected(index, java.time.Duration.ofMillis(500))) {
-                    return 0;
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
+        List<JobRecord> stored;
+        try {
+            if (log.protectedIndex() < index
+                    && !log.awaitProtected(index, Duration.ofMillis(500))) {
                 return 0;
             }
+            stored =
+                    Pools.of(state).isEmpty()
+                            ? whereNeeded(lookup, waiting)
+                            : proofs.stored(
+                                    era(lookup), waiting, jobs -> whereNeeded(lookup, jobs));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return 0;
         }
-        return whereNeeded(lookup, waiting).stream()
+        return stored.stream()
                 .gather(Gatherers.mapConcurrent(AT_ONCE, job -> mark(lookup, job)))
                 .mapToInt(marked -> marked ? 1 : 0)
                 .sum();
+    }
+
+    /** What decides which stores must have a piece. */
+    private static Object era(RecordView lookup) {
+        ClusterState state = lookup.state();
+        return List.of(
+                state.epoch(),
+                lookup.mbr().revision(),
+                state.resources(Resource.Type.REVOCATION).size(),
+                state.storageMoves(),
+                Pools.of(state));
     }
 
     /**
