@@ -103,7 +103,7 @@ final class CatalogRebuild {
         }
         for (CatalogRow row : rows.absent()) {
             if (state.expiry(row.piece()).isEmpty()) {
-                whole = false;
+                whole &= isRevoked(row);
                 findings.problem(named(row) + " is in the record, and not in this store.");
             } else if (belongs.test(row.record())) {
                 add(catalog, row);
@@ -132,9 +132,16 @@ final class CatalogRebuild {
                 .findFirst();
     }
 
-    /** Whether the store had every backup that the record names, and all chunks of each. */
-    boolean isWhole() {
+    /**
+     * Whether the store had every backup that a site which returns would be waited for, and all chunks of each. The last member of a pool may
+     * lack chunks of others: of a revoked client's, and of one whose job the record has forgotten, which the other site has or nobody counts on.
+     */
+    boolean hasAllAwaited() {
         return whole;
+    }
+
+    private boolean isRevoked(CatalogRow row) {
+        return state.revokedSince().test(row.record().client(), row.record().backupTimeMicros());
     }
 
     private Optional<PieceHeader> header(ChunkId id) {
@@ -172,7 +179,9 @@ final class CatalogRebuild {
             return false;
         }
         if (!pooled && !store.isWhole(found.header().root())) {
-            whole = false;
+            whole &=
+                    found.kind() == PieceRows.Kind.RECORDED
+                            && (state.isForgotten(found.header().job()) || isRevoked(found.row()));
             findings.problem(
                     named(found.row())
                             + " lacks chunks in this store. See, once the node runs: holdfast verify --heal");

@@ -509,7 +509,7 @@ final class Recovery {
                 config.data().resolve("promise"), Collections.max(List.of(promise, epoch)));
     }
 
-    /** @return whether the store has every backup of that record, whole */
+    /** @return see {@link CatalogRebuild#hasAllAwaited} */
     private boolean rebuild(NodeConfig config, ClusterState state, CatalogRebuild.Visitor visitor)
             throws IOException, ConfigException {
         Path folder = store.orElseThrow();
@@ -519,7 +519,7 @@ final class Recovery {
             new OwnStore(config).remember(FolderChunkStore.findIncarnation(folder).orElseThrow());
             CatalogRebuild rebuild = new CatalogRebuild(reader, config.node(), state, findings);
             rebuild.into(catalog, CatalogRebuild.rowsOf(config, state), visitor);
-            return rebuild.isWhole();
+            return rebuild.hasAllAwaited();
         }
     }
 

@@ -10,11 +10,14 @@ import io.holdfast.node.cli.FindingsTest;
 import io.holdfast.node.record.RealSites;
 import io.holdfast.node.record.RealSites.Piece;
 import io.holdfast.node.record.TestCluster;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Expiry;
+import io.holdfast.replication.state.JobState;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,6 +68,51 @@ class CatalogRebuildTest {
                     .extracting(piece -> piece.row().header())
                     .containsExactly(backup.row().header());
             assertThat(findings.isClean()).as("it tells of what can be taken back").isFalse();
+        }
+    }
+
+    private static boolean isFitToMerge(RealSites sites) throws Exception {
+        try (StoreReader store = new StoreReader(sites.local.folder())) {
+            Findings findings = FindingsTest.unheard();
+            CatalogRebuild rebuild =
+                    new CatalogRebuild(store, "l1", sites.cluster.state(), findings);
+            rebuild.into(sites.local.catalog(), _ -> true, _ -> true);
+            assertThat(FindingsTest.text(findings)).contains("lacks chunks in this store");
+            return rebuild.hasAllAwaited();
+        }
+    }
+
+    /** As the last member of a pool may. */
+    private static void keepsHollow(RealSites sites, Piece piece) throws Exception {
+        sites.local.store().frames(UUID.randomUUID()).appendPiece(piece.header().frame());
+        sites.local.store().close();
+    }
+
+    @Test
+    void aHollowPieceKeepsARecordFromBeingMergedUntilItsClientIsRevoked() throws Exception {
+        try (RealSites sites = new RealSites(temp)) {
+            keepsHollow(sites, sites.completed(1));
+            assertThat(isFitToMerge(sites)).isFalse();
+            sites.cluster.apply(sites.cluster.revocation(TestCluster.CRIT));
+            assertThat(isFitToMerge(sites)).isTrue();
+        }
+    }
+
+    @Test
+    void orItsJobIsForgotten() throws Exception {
+        try (RealSites sites = new RealSites(temp)) {
+            Piece piece = sites.ofNoJob(TestCluster.CRIT, 1);
+            keepsHollow(sites, piece);
+            assertThat(isFitToMerge(sites)).isFalse();
+            for (int n = 2; n < ClusterState.MAX_JOBS + 9; n++) {
+                var _ =
+                        sites.cluster.end(
+                                sites.cluster.backup(TestCluster.NONCRIT, n),
+                                JobState.FAILED,
+                                "no");
+            }
+            assertThat(sites.cluster.state().isForgotten(piece.header().job())).isTrue();
+            assertThat(isFitToMerge(sites)).isTrue();
         }
     }
 
