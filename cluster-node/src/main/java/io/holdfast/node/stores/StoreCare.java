@@ -73,6 +73,7 @@ public final class StoreCare implements AutoCloseable {
                                         Scrub.Options.DEFAULT.onceIn(bucket.settings().scrub()))
                                 .orElse(Scrub.Options.DEFAULT),
                         clock);
+        scrub.excuses(member::unendable);
         this.verifier =
                 new Verifier(
                         store,
@@ -89,7 +90,7 @@ public final class StoreCare implements AutoCloseable {
                                         leveller.sentences().stream())
                                 .flatMap(some -> some)
                                 .toList(),
-                leveller::notes);
+                () -> Stream.concat(leveller.notes().stream(), notes(scrub).stream()).toList());
     }
 
     public void start() {
@@ -99,6 +100,15 @@ public final class StoreCare implements AutoCloseable {
     /** Reads the store through when an operator asks for it. */
     public Verifier verifier() {
         return verifier;
+    }
+
+    /** Nobody can end such a piece; as damage it would keep everybody's backups from being shown as protected. */
+    static List<String> notes(Scrub scrub) {
+        return scrub.excusedNoRoom().stream()
+                .map(why ->
+                        why
+                                + ". That client is revoked, and a lock or a hold keeps the piece. It may be shown DR_PROTECTED, and only the other site has it whole: make room")
+                .toList();
     }
 
     /** What is wrong with the store, in a sentence; empty when nothing is known to be. */

@@ -25,6 +25,7 @@ import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.record.Catalogs;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.replication.ship.Scrub;
 import io.holdfast.replication.ship.ShipOptions;
@@ -211,6 +212,8 @@ class FloodBeforeFailbackTest {
                                 Duration.ofMillis(200),
                                 true),
                         InstantSource.system());
+        PieceWords words = new PieceWords(_ -> new Catalogs<>(List.of(), Map.of(), 0));
+        scrub.excuses(() -> words.unendable(cluster.state(), Instant.now()));
         open.add(scrub);
         return scrub.start();
     }
@@ -334,6 +337,34 @@ class FloodBeforeFailbackTest {
                                 && dr.holds(rows.getLast().header()));
         assertThat(dr.holds(rows.getLast().header())).isTrue();
         assertThat(shipper.status().lastError()).contains("No space left");
+    }
+
+    /** Nobody can end it, so else no backup of anybody would be shown as protected. */
+    @Test
+    void aRevokedClientsHeldPieceWithoutRoomIsNoDamage() throws Exception {
+        CollectedStore dr = small();
+        cluster.markProtected(backUp(TestCluster.NONCRIT, 1, 5, other, dr));
+        Scrub scrub = scrub(dr, cluster.lookup().at(HOME, Site.DR).orElseThrow(), Site.DR);
+        within(60, () -> scrub.report().through().isAfter(Instant.EPOCH));
+        cluster.markProtected(backUp(TestCluster.CRIT, 2, 1_500, other));
+        cluster.apply(
+                new Command.HoldAdd(
+                        new UUID(7, 7),
+                        Optional.empty(),
+                        Optional.of(TestCluster.CRIT),
+                        "ada",
+                        "a case"));
+        within(60, () -> scrub.report().noRoom().isPresent());
+        assertThat(scrub.report().isHurt()).isTrue();
+
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
+
+        within(60, () -> !scrub.report().isHurt());
+        assertThat(scrub.report().isHurt()).isFalse();
+        assertThat(StoreCare.notes(scrub))
+                .singleElement()
+                .asString()
+                .contains("of client crit", "a hold");
     }
 
     /** The store was level once: it was only away, or the new one has caught up before he begins. */

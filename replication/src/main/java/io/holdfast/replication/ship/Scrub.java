@@ -1,5 +1,7 @@
 package io.holdfast.replication.ship;
 
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.CollectedStore;
@@ -13,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -129,6 +132,9 @@ public final class Scrub implements AutoCloseable {
     private volatile long gone;
     private volatile Map<ChunkId, String> lost = Map.of();
     private volatile Optional<String> noRoom = Optional.empty();
+    private volatile Optional<String> excusedNoRoom = Optional.empty();
+
+    private volatile Supplier<Set<ChunkId>> excused = Set::of;
 
     // Of the thread alone.
     private final Map<ChunkId, String> putOff = new LinkedHashMap<>();
@@ -160,6 +166,16 @@ public final class Scrub implements AutoCloseable {
         this.clock = clock;
         this.mark = file.load();
         this.thread = Thread.ofPlatform().daemon().name("scrub").unstarted(this::run);
+    }
+
+    /** Names PIECE frames that are fetched like all, and for which it is no damage to have no room. */
+    public void excuses(Supplier<Set<ChunkId>> pieces) {
+        excused = pieces;
+    }
+
+    /** As {@link Report#noRoom}, of the pieces that it {@link #excuses}. */
+    public Optional<String> excusedNoRoom() {
+        return excusedNoRoom;
     }
 
     /** Starts; returns this. */
@@ -273,13 +289,17 @@ public final class Scrub implements AutoCloseable {
             mendKnownDamage(left);
         }
         Optional<Set<ChunkId>> pieces = proven.get();
+        Set<ChunkId> mayWait = excused.get();
         if (pieces.isPresent()) {
-            complete(pieces.get(), left);
+            complete(pieces.get(), mayWait, left);
         } else {
             soon();
         }
         lost = Map.copyOf(left);
-        noRoom = putOff.values().stream().findFirst();
+        excusedNoRoom = Maps.filterKeys(putOff, mayWait::contains).values().stream().findFirst();
+        noRoom =
+                Maps.filterKeys(putOff, piece -> !mayWait.contains(piece)).values().stream()
+                        .findFirst();
     }
 
     private void mendKnownDamage(Map<ChunkId, String> left) throws IOException {
@@ -318,21 +338,24 @@ public final class Scrub implements AutoCloseable {
     }
 
     /** Looks whether the pieces are here and, now and then, whether all below them is. */
-    private void complete(Set<ChunkId> pieces, Map<ChunkId, String> left) throws IOException {
-        long lacks = 0;
+    private void complete(Set<ChunkId> pieces, Set<ChunkId> mayWait, Map<ChunkId, String> left)
+            throws IOException {
+        Set<ChunkId> lacking = new HashSet<>();
         for (ChunkId piece : pieces) {
-            lacks += store.holds(piece) ? 0 : 1;
+            if (!store.holds(piece)) {
+                lacking.add(piece);
+            }
         }
-        gone = lacks;
+        gone = Sets.difference(lacking, mayWait).size();
         if (!mark.wasLevel()) {
-            if (lacks > 0) {
+            if (gone > 0) {
                 soon();
                 return;
             }
             mark = mark.level();
             file.save(mark);
         }
-        if (lacks == 0 && piecesLookedAt) {
+        if (lacking.isEmpty() && piecesLookedAt) {
             return;
         }
         long before = mender.mended();
@@ -341,7 +364,8 @@ public final class Scrub implements AutoCloseable {
                 complete(piece, left);
             }
         }
-        gone = putOff.size(); // what else could not be put back is lost
+        // What else could not be put back is lost.
+        gone = Sets.difference(putOff.keySet(), mayWait).size();
         piecesLookedAt = left.isEmpty();
         if (mender.mended() > before) {
             LOG.warn(
