@@ -123,6 +123,7 @@ final class StorageParts {
                                 config.data().resolve("grid"),
                                 alarms,
                                 clock));
+        pooled.leveller().remembersIn(config.data().resolve("ship"));
         begin = tempo -> shipping.alongside(() -> pooled.follow(tempo));
         StoreCare own =
                 own(

@@ -25,7 +25,7 @@ import java.util.function.Predicate;
  * those. So a backup sees a piece only where the client itself has sent the share, or that was fetched before the backup was
  * ordered; and below it, only that share.
  *
- * <p>In memory. Of a piece that is not remembered, a whole one counts as old, and a part as another map's. Thread-safe.
+ * <p>In memory. Of a piece that is not remembered, a whole one counts as old, unless the {@link LevelMark} doubts it; and a part as another map's. Thread-safe.
  */
 final class Arrivals {
     private static final int MOST = 50_000;
@@ -103,6 +103,13 @@ final class Arrivals {
     synchronized void lacks(ChunkId piece) {
         Proof proof = of(piece).proof();
         put(piece, new Arrival(proof.map().isEmpty() ? Proof.NONE : proof, Instant.MAX, ""));
+    }
+
+    /** It may not have had its share of a piece when it was stopped. */
+    synchronized void doubts(ChunkId piece) {
+        if (!latest.containsKey(piece)) {
+            lacks(piece);
+        }
     }
 
     /** The pieces for which their client has sent this member all that it takes while these are silent, and that is still here. */

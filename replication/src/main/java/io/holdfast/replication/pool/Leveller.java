@@ -18,6 +18,7 @@ import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -46,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * rate. That is all there is to joining, to taking over from one who leaves or is lost, and to coming back.
  *
  * <p>It never gives anything away. What is no longer its own goes with the garbage, once the owners have it ({@link
- * #beforeMark}). Nothing of this is durable: after a start, and with each new map, it looks at everything.
+ * #beforeMark}). After a start, and with each new map, it looks at everything.
  *
  * <p>Thread-safe. No thread runs before {@link #follow} has seen a pool.
  */
@@ -75,6 +76,7 @@ public final class Leveller implements Pooling, AutoCloseable {
     private volatile Map<String, PoolStanding> heard = Map.of();
     private volatile Found result = Found.NONE;
     private volatile boolean healing;
+    private volatile Optional<LevelMark> noted = Optional.empty();
 
     /** Set by a mark that has brought nodes: chunks may have been hidden below them. */
     private volatile boolean lookAgain;
@@ -121,6 +123,15 @@ public final class Leveller implements Pooling, AutoCloseable {
         this.far = far;
         this.writers = writers;
         this.clock = clock;
+    }
+
+    /** Keeps in a folder which pieces a backup may not build on after a start; before the store is served. */
+    public void remembersIn(Path folder) {
+        noted = Optional.of(new LevelMark(folder, store));
+    }
+
+    private void recall() {
+        noted.ifPresent(file -> file.recall(isPooled(), arrivals::doubts));
     }
 
     /** The pool, unless this storage is all of it, or no member. */
@@ -271,6 +282,7 @@ public final class Leveller implements Pooling, AutoCloseable {
         if (pool.isEmpty()) {
             return Pooling.super.sight(ordered);
         }
+        recall();
         PoolMap map = pool.get().map();
         Set<String> silent =
                 map.nodes().stream().filter(this::isSilent).collect(Collectors.toSet());
@@ -473,6 +485,7 @@ public final class Leveller implements Pooling, AutoCloseable {
                         piece -> record.ended().wants(piece, clock.instant()),
                         passes.seen,
                         arrears)) {
+            recall();
             now =
                     passes.make(
                             pool,
@@ -504,6 +517,9 @@ public final class Leveller implements Pooling, AutoCloseable {
                 && !now.trouble().equals(result.trouble())
                 && rounds.isOpen()) {
             now.trouble().forEach(one -> LOG.warn("Storage {} {}", self, one));
+        }
+        if (noted.isPresent()) {
+            noted.get().note(pool, now);
         }
         result = now;
         healing = false;

@@ -220,6 +220,44 @@ class PoolThiefTest {
         }
     }
 
+    private void restart(String... members) throws IOException {
+        for (String member : members) {
+            pool.at(member).kill();
+            pool.at(member).start();
+        }
+    }
+
+    @Test
+    void aMemberThatStartsTellsNothingOfAPieceThatItHasNotLevelled() throws IOException {
+        try (TestPool.Job job = pool.begin(guess, List.of())) {
+            job.send(guess.below());
+            changeOwners();
+            assertThat(job.commit(guess)).isEmpty();
+        }
+        restart("a", "b");
+        try (TestPool.Job job = nextJob("a", "b")) {
+            assertThat(told(job, header)).isZero();
+        }
+        pool.settle();
+        restart("a", "b");
+        try (TestPool.Job job = nextJob("a", "b")) {
+            assertThat(told(job, header))
+                    .as("no backup waits for the first pass")
+                    .isEqualTo(guess.chunks().size());
+        }
+    }
+
+    @Test
+    void norOfOneThatWasInArrears() throws IOException {
+        comeBackHollow();
+        pool.backUp(TestFrames.piece(2, guess.chunks()));
+        pool.nobodys.clear();
+        restart("b", "c");
+        try (TestPool.Job job = nextJob("b", "c")) {
+            assertThat(told(job, header)).isZero();
+        }
+    }
+
     /** Else it is a root again when the record forgets its job, and the others have swept their shares. */
     @Test
     void noJobKeepsAPieceAliveThatIsNoRoot() throws IOException {
