@@ -139,6 +139,7 @@ class CertificatesTest {
         certificates.start(new Tempo(() -> 0));
         await(revocations::isCurrent);
         assertThat(node.judge(agent).id()).isEqualTo(CLIENT.toString());
+        revocations.check("agent/probe", Instant.now());
         long before = revocations.version();
         record.apply(new Command.DeleteResource(CLIENT, Command.ANY_VERSION));
         assertThatThrownBy(() -> node.judge(agent)).hasMessageContaining("has no such client");
