@@ -143,6 +143,7 @@ final class BoundedNegotiator implements ProtocolNegotiator {
         Runnable floods = () -> guest.floods(peer.uri());
         frames.whenCut(floods);
         channel.pipeline().addFirst(new Crumbs(frames, kept.crumbs(), welcome, floods));
+        channel.pipeline().addLast(frames.unsent(channel));
         return frames;
     }
 
@@ -171,6 +172,7 @@ final class BoundedNegotiator implements ProtocolNegotiator {
                                                     kept.crumbs(),
                                                     true,
                                                     () -> slowed(agent)));
+                            channel.pipeline().addLast(frames.unsent(channel));
                             return frames;
                         }));
     }

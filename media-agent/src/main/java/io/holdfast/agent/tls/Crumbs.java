@@ -22,10 +22,10 @@ final class Crumbs extends ChannelDuplexHandler {
     /** Of a short one: a backup may come packet by packet. */
     private static final int OF_READ = 4;
 
-    private static final int OF_HEADERS = 40;
+    private static final int OF_HEAVY = 40;
     private static final int BYTES_THAT_PAY = 1024;
 
-    /** Of a peer who may call nothing, and has only to be told so. */
+    /** Of long headers and such; and all of a peer who may call nothing, and has only to be told so. */
     private static final int BYTES_THAT_COST = 8;
 
     /** What TLS adds to each record. It does not show them, but this does. */
@@ -127,7 +127,8 @@ final class Crumbs extends ChannelDuplexHandler {
                 OF_READ * reads
                         + records
                         + frames.frames()
-                        + OF_HEADERS * frames.headers()
+                        + OF_HEAVY * frames.heavyFrames()
+                        + frames.unusualBytes() / BYTES_THAT_COST
                         + (welcome
                                 ? -(readBytes + writtenBytes) / BYTES_THAT_PAY
                                 : readBytes / BYTES_THAT_COST);

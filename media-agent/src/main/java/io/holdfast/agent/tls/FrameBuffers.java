@@ -2,6 +2,7 @@ package io.holdfast.agent.tls;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
@@ -25,7 +26,8 @@ import org.slf4j.LoggerFactory;
  * much, or pads DATA, which no gRPC does, loses the connection.
  *
  * <p>What a peer is sent counts too, until the peer has taken it. gRPC waits with messages until there is room, but not
- * with refusals, nor with answers to pings: whoever asks for them and reads none loses the connection.
+ * with refusals, nor with answers to pings: whoever asks for them and reads none loses the connection. Messages that wait
+ * are counted by {@link Unsent}, and dropped as soon as their stream is reset.
  *
  * <p>Settings, pings, windows, empty messages and whatever else carries none cost this process more than the peer. gRPC sends some
  * for what it gets, and hardly any otherwise; so may a peer.
@@ -47,10 +49,17 @@ final class FrameBuffers extends ChannelDuplexHandler {
     private static final int PING_BYTES = 8;
     private static final int ACK = 1;
     private static final int SETTINGS = 4;
+    private static final int WINDOW = 8;
     private static final int PADDED = 8;
 
     /** A number of 16 bits, and its value of 32. */
     private static final int SETTING_BYTES = 6;
+
+    /** In one frame. HTTP/2 has six; Netty keeps others in a map that is slow for numbers which a peer can choose. */
+    static final int MOST_SETTINGS = 16;
+
+    /** Of a frame that is not DATA. Longer ones are rare, and taken apart byte by byte. */
+    private static final int USUAL_BYTES = 256;
 
     private static final int HEADER_TABLE_SIZE = 1;
 
@@ -90,7 +99,8 @@ final class FrameBuffers extends ChannelDuplexHandler {
     private long filledNanos = System.nanoTime();
     private long readBytes;
     private long readFrames;
-    private long readHeaders;
+    private long readHeavy;
+    private long readUnusual;
 
     /** What a peer has made this process keep, on all its connections. Thread-safe. */
     static final class Kept {
@@ -105,6 +115,7 @@ final class FrameBuffers extends ChannelDuplexHandler {
 
         private final AtomicInteger streams = new AtomicInteger();
         private final Crumbs.Account crumbs = new Crumbs.Account(System::nanoTime);
+        private final Unsent.Count unsent = new Unsent.Count();
 
         Crumbs.Account crumbs() {
             return crumbs;
@@ -192,9 +203,19 @@ final class FrameBuffers extends ChannelDuplexHandler {
         return readFrames;
     }
 
-    /** Those of the frames that begin a call or an answer. */
-    long headers() {
-        return readHeaders;
+    /** Those of the frames that begin a call or an answer, or may take as long: settings mean a look at each stream. */
+    long heavyFrames() {
+        return readHeavy;
+    }
+
+    /** What frames without a message have had beyond their usual size. */
+    long unusualBytes() {
+        return readUnusual;
+    }
+
+    /** What is to stand before gRPC's handler, on the way out. */
+    Unsent unsent(Channel channel) {
+        return new Unsent(kept.unsent, http, why -> end(channel, why));
     }
 
     @Override
@@ -230,7 +251,16 @@ final class FrameBuffers extends ChannelDuplexHandler {
         int length = (header[0] & 0xff) << 16 | (header[1] & 0xff) << 8 | header[2] & 0xff;
         boolean data = header[3] == DATA;
         readFrames++;
-        readHeaders += header[3] == HEADERS ? 1 : 0;
+        readHeavy +=
+                switch (header[3]) {
+                    case DATA, WINDOW, PING, RESET -> 0;
+                    default -> 1;
+                };
+        readUnusual += data ? 0 : Math.max(0, Math.min(length, MAX_FRAME_BYTES) - USUAL_BYTES);
+        if (header[3] == SETTINGS && length > MOST_SETTINGS * SETTING_BYTES) {
+            end(context, "it sends more than " + MOST_SETTINGS + " settings at once");
+            return;
+        }
         if (data && (header[4] & PADDED) != 0) {
             end(context, "it pads its messages");
             return;
@@ -327,17 +357,35 @@ final class FrameBuffers extends ChannelDuplexHandler {
         if (message instanceof ByteBuf out && !isAnswer(out)) {
             idleFrames += 1 + (bytes >> 10);
         }
+        if (message instanceof ByteBuf out && isReset(out)) {
+            int reset = out.getInt(out.readerIndex() + 5);
+            context.executor().execute(() -> drop(reset));
+        }
         long cost = (long) bytes + Unparsed.EACH_BYTES;
         boolean tooMuch = kept.unread.addAndGet(cost) > Kept.MAX_UNREAD_BYTES;
         lastWrite = promise.unvoid().addListener(_ -> kept.unread.addAndGet(-cost));
         var _ = context.write(message, lastWrite);
-        if (tooMuch && !over) {
+        if (tooMuch) {
             end(
                     context,
                     "it does not read what it asks for, of which "
                             + Kept.MAX_UNREAD_BYTES
                             + " bytes wait");
         }
+    }
+
+    /** HTTP/2 would keep all that waits on the stream until the reset has been written, and the peer says when that is. */
+    private void drop(int id) {
+        Http2Stream reset = http.stream(id);
+        // A part of a message may have looked like a reset.
+        if (reset != null && reset.isResetSent()) {
+            var _ = reset.close();
+        }
+    }
+
+    private static boolean isReset(ByteBuf frame) {
+        return frame.readableBytes() == HEADER_BYTES + RESET_BYTES
+                && frame.getByte(frame.readerIndex() + 3) == RESET;
     }
 
     /** Whether it only answers a frame without a message, or one for a call that is over. All else gives the peer reason for one: gRPC sends many pings. */
@@ -347,16 +395,22 @@ final class FrameBuffers extends ChannelDuplexHandler {
             case HEADER_BYTES, HEADER_BYTES + PING_BYTES ->
                     (frame.getByte(start + 3) == SETTINGS || frame.getByte(start + 3) == PING)
                             && (frame.getByte(start + 4) & ACK) != 0;
-            case HEADER_BYTES + RESET_BYTES -> frame.getByte(start + 3) == RESET;
-            default -> false;
+            default -> isReset(frame);
         };
     }
 
     private void end(ChannelHandlerContext context, String why) {
+        end(context.channel(), why);
+    }
+
+    private void end(Channel channel, String why) {
+        if (over) {
+            return;
+        }
         over = true;
         COMPLAINTS.tell("Closed a connection of " + peer + ": " + why);
         whenCut.run();
-        BoundedNegotiator.cut(context.channel());
+        BoundedNegotiator.cut(channel);
     }
 
     @Override

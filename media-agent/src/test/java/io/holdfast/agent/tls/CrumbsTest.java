@@ -90,6 +90,12 @@ class CrumbsTest {
         assertThat(calls).isBetween(2_000, 2_500);
     }
 
+    /** Each of their bytes may be a header. */
+    @Test
+    void soDoLongHeaders() {
+        assertThat(send(channel(true, 0), 0, 1, HEADERS, 10_000)).isLessThan(90);
+    }
+
     @Test
     void aBackupNeverWaitsButWhoMayCallNothingDoes() {
         assertThat(send(channel(true, 4 * 22), 4 * 22, 4, DATA, 16_000)).isEqualTo(1_000);

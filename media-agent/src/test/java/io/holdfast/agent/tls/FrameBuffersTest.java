@@ -230,7 +230,8 @@ class FrameBuffersTest {
             sent.writeBytes(PREFACE);
             for (int i = 0; i < 40; i++) {
                 int type = random.nextInt(3) == 0 ? 0 : random.nextInt(10);
-                sent.writeBytes(frame(type, 0, random.nextInt(4) == 0 ? 0 : random.nextInt(2_000)));
+                int most = type == 4 ? 6 * FrameBuffers.MOST_SETTINGS : 2_000;
+                sent.writeBytes(frame(type, 0, random.nextInt(4) == 0 ? 0 : random.nextInt(most)));
             }
             byte[] all = sent.toByteArray();
             List<byte[]> buffers = new ArrayList<>();

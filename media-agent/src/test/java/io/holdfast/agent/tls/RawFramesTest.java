@@ -1,16 +1,27 @@
 package io.holdfast.agent.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
+import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
+import io.holdfast.agent.proto.v1.PushRequest;
+import io.holdfast.agent.proto.v1.ReadReply;
+import io.holdfast.agent.proto.v1.ReadRequest;
 import io.holdfast.agent.proto.v1.StorageGrpc;
 import io.holdfast.standard.Endpoint;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.management.BufferPoolMXBean;
+import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -21,6 +32,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
@@ -30,6 +43,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A stolen agent, called or calling, sends frames of HTTP/2 that no gRPC would send. */
@@ -40,6 +54,8 @@ class RawFramesTest {
     private static final int PUSH_PROMISE = 5;
     private static final int PING = 6;
     private static final int GOAWAY = 7;
+    private static final int WINDOW = 8;
+    private static final int END_STREAM = 1;
     private static final int END_HEADERS = 4;
     private static final int FIRST_CALL = 3;
     private static final int PATIENCE_MILLIS = 60_000;
@@ -52,6 +68,8 @@ class RawFramesTest {
 
     private final TestPki pki = new TestPki();
     private final List<SSLSocket> accepted = new ArrayList<>();
+    private final Semaphore answered = new Semaphore(0);
+    private final Semaphore cancelled = new Semaphore(0);
     private ServerSocket thief;
     private ManagedChannel channel;
 
@@ -247,6 +265,141 @@ class RawFramesTest {
                 kept += 6_000_000;
             }
             fail("The server keeps " + kept + " bytes");
+        }
+    }
+
+    /** Netty's map of them takes milliseconds to fill when he chooses their numbers. */
+    @Test
+    void longSettingsEndTheConnectionWhoeverHasDialled() throws IOException {
+        ByteBuffer colliding = ByteBuffer.allocate(2_730 * 6);
+        for (int i = 0; colliding.hasRemaining(); i++) {
+            colliding.putShort((short) (16 + i / 8 + 8_192 * (i % 8))).putInt(1);
+        }
+        byte[] settings = frame(SETTINGS, 0, 0, colliding.array());
+        assertThat(bears(called(), settings)).isFalse();
+        try (GrpcServerHost host = storage(0, 0);
+                SSLSocket socket = calling(host.port())) {
+            assertThat(bears(socket, settings)).isFalse();
+        }
+    }
+
+    /** A storage that answers each read at once, whether there is room or not. */
+    private GrpcServerHost storage(int messages, int bytes) throws IOException {
+        ReadReply reply =
+                ReadReply.newBuilder().addFrames(ByteString.copyFrom(new byte[bytes])).build();
+        return GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE, "s1"))
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(
+                        new StorageGrpc.StorageImplBase() {
+                            @Override
+                            public StreamObserver<ReadRequest> read(
+                                    StreamObserver<ReadReply> replies) {
+                                ((ServerCallStreamObserver<ReadReply>) replies)
+                                        .setOnCancelHandler(cancelled::release);
+                                for (int i = 0; i < messages; i++) {
+                                    replies.onNext(reply);
+                                }
+                                answered.release();
+                                return new StreamObserver<>() {
+                                    @Override
+                                    public void onNext(ReadRequest request) {}
+
+                                    @Override
+                                    public void onError(Throwable why) {}
+
+                                    @Override
+                                    public void onCompleted() {}
+                                };
+                            }
+                        })
+                .start();
+    }
+
+    private static byte[] read(int call) {
+        return frame(
+                HEADERS,
+                END_HEADERS,
+                call,
+                headers(
+                        ":method", "POST",
+                        ":scheme", "https",
+                        ":path", "/" + StorageGrpc.getReadMethod().getFullMethodName(),
+                        "content-type", "application/grpc",
+                        "te", "trailers"));
+    }
+
+    private static byte[] window(int stream, int bytes) {
+        return frame(WINDOW, 0, stream, ByteBuffer.allocate(4).putInt(bytes).array());
+    }
+
+    private static void await(Semaphore event) throws InterruptedException {
+        assertThat(event.tryAcquire(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+    }
+
+    private static long directBytes() {
+        return ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+                        .mapToLong(BufferPoolMXBean::getMemoryUsed)
+                        .sum()
+                + Math.max(0, PlatformDependent.usedDirectMemory());
+    }
+
+    /** HTTP/2 lets go of a stream when its reset has been written, and he says when that is. */
+    @Test
+    @Tag("slow")
+    void answersOfCallsThatAreOverDoNotWaitForOneWhoReadsNothing() throws Exception {
+        try (GrpcServerHost host = storage(1, 7 << 20);
+                SSLSocket socket = calling(host.port())) {
+            socket.setReceiveBufferSize(64 << 10);
+            OutputStream out = socket.getOutputStream();
+            out.write(read(1));
+            out.write(window(0, 1 << 30));
+            out.write(window(1, 1 << 30));
+            await(answered); // which fills the line
+            long before = directBytes();
+            for (int call = 3; call < 80; call += 2) {
+                out.write(read(call));
+                await(answered);
+                out.write(window(call, Integer.MAX_VALUE)); // a fault, which ends the call
+                await(cancelled);
+            }
+            assertThat(directBytes() - before).isLessThan(100_000_000);
+            assertThat(bears(socket)).as("a line that was only stalled goes on").isTrue();
+        }
+    }
+
+    /** gRPC is done with such a call, and tells HTTP/2 nothing. */
+    @Test
+    void anOrderThatIsAnsweredAndNotReadDoesNotWait() throws IOException {
+        SSLSocket socket = called();
+        var _ =
+                MediaAgentGrpc.newFutureStub(channel)
+                        .push(
+                                PushRequest.newBuilder()
+                                        .setArchive(ByteString.copyFrom(new byte[512 << 10]))
+                                        .build());
+        readUntil(socket, HEADERS);
+        byte[] refusal =
+                headers(":status", "200", "content-type", "application/grpc", "grpc-status", "14");
+        socket.getOutputStream()
+                .write(frame(HEADERS, END_HEADERS | END_STREAM, FIRST_CALL + 2, refusal));
+        readUntil(socket, RESET);
+        assertThat(bears(socket)).isTrue();
+    }
+
+    /** Each message that waits takes some hundred bytes of heap, however short it is. */
+    @ParameterizedTest
+    @CsvSource({"30, 7000000", "60000, 1"})
+    @Tag("slow")
+    void whatWaitsForHisWindowIsBounded(int messages, int bytes) throws Exception {
+        try (GrpcServerHost host = storage(messages, bytes);
+                SSLSocket socket = calling(host.port())) {
+            socket.getOutputStream()
+                    .write(frame(SETTINGS, 0, 0, new byte[] {0, 4, 0, 0, 0, 0})); // no window
+            socket.getOutputStream().write(read(1));
+            socket.setSoTimeout(20_000); // before a ping would find him silent
+            assertThatThrownBy(() -> readUntil(socket, PING))
+                    .isInstanceOf(IOException.class)
+                    .isNotInstanceOf(SocketTimeoutException.class);
         }
     }
 
