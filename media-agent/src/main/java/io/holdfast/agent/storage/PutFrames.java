@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A {@code PutRequest} as the storage reads it: its frames lie one after the other in a buffer of a
- * pool, copied once from the socket's. Whoever handles it gives it back with {@link #recycle}. Fields
+ * pool, copied once from the socket's. Whoever has stored it gives it back with {@link #recycle}. Fields
  * may come in any order.
  */
 final class PutFrames {

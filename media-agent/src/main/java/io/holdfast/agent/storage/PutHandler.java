@@ -93,6 +93,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
         this.agent = peer.role().equals(PeerIdentity.AGENT);
         this.replies = replies;
         replies.setOnCancelHandler(this::cancelled);
+        replies.setOnCloseHandler(this::end); // also after an Error
         replies.setOnReadyThreshold(UNREAD_BYTES);
         replies.setOnReadyHandler(this::tellIfRoom);
         replies.disableAutoRequest();
@@ -104,14 +105,13 @@ final class PutHandler implements StreamObserver<PutFrames> {
         long now = System.nanoTime();
         try {
             take(frames, now);
+            frames.recycle(); // what is refused leaves nothing behind
         } catch (IOException | RuntimeException e) {
             syncRest(now);
             if (use != null) {
                 use.session().times.beforeRefusal(now);
             }
             fail(e);
-        } finally {
-            frames.recycle();
         }
     }
 

@@ -52,6 +52,7 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
     private boolean ended;
     private boolean asked;
     private boolean together;
+    private boolean placed;
 
     /** How long it has read for a restore. */
     private long lentNanos;
@@ -72,6 +73,7 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
         replies.setOnReadyThreshold(READY_BYTES);
         replies.setOnReadyHandler(this::pump);
         replies.setOnCancelHandler(this::cancelled);
+        replies.setOnCloseHandler(this::gone);
         replies.disableAutoRequest();
         ask();
     }
@@ -101,6 +103,7 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
             throw e;
         }
         use = begun;
+        placed = true;
         together = request.getTogether();
     }
 
@@ -113,7 +116,13 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
     private void cancelled() {
         effort.wasted(lentNanos);
         lentNanos = 0;
+        gone();
+    }
+
+    /** Nothing of the call waits any more, however it has ended. */
+    private void gone() {
         end();
+        leave();
     }
 
     @Override
@@ -236,8 +245,19 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
             wanted.clear();
             if (use != null) {
                 use.close();
-                streams.give(peer);
             }
+            // Places bound the answers that wait, so a stream with many keeps its place until they
+            // have left.
+            if (replies.isReady()) {
+                leave();
+            }
+        }
+    }
+
+    private void leave() {
+        if (placed) {
+            placed = false;
+            streams.give(peer);
         }
     }
 }

@@ -128,7 +128,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private final Commits commits;
     private final Efforts efforts;
     private final Turns reading = new Turns();
-    private final BufferPool buffers;
+    final BufferPool buffers;
     private final ScheduledExecutorService sweeper;
     private volatile Runnable save = () -> {};
 
@@ -232,6 +232,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                 sweeper.scheduleWithFixedDelay(
                         sessions::expire, periodMillis, periodMillis, TimeUnit.MILLISECONDS);
         var _ = sweeper.scheduleWithFixedDelay(this::count, 1, 1, TimeUnit.MINUTES);
+        var _ = sweeper.scheduleWithFixedDelay(buffers::clear, 1, 1, TimeUnit.MINUTES);
     }
 
     /** Keeps in a file what clients and jobs have sent, and begins with what that says; before it is served. */

@@ -274,6 +274,15 @@ final class PeerInterceptor implements ServerInterceptor {
             }
         }
 
+        /** After an Error gRPC may not tell that the call has ended, and it would keep its places. Memory outside the heap runs out by one. */
+        private static void hear(Runnable event) {
+            try {
+                event.run();
+            } catch (Error e) {
+                throw new IllegalStateException(e);
+            }
+        }
+
         ServerCall.Listener<A> listen(ServerCall.Listener<A> listener) {
             return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(listener) {
                 private boolean over;
@@ -288,20 +297,20 @@ final class PeerInterceptor implements ServerInterceptor {
                         super.onCancel();
                         return;
                     }
-                    super.onMessage(message);
+                    hear(() -> super.onMessage(message));
                 }
 
                 @Override
                 public void onHalfClose() {
                     if (!over) {
-                        super.onHalfClose();
+                        hear(super::onHalfClose);
                     }
                 }
 
                 @Override
                 public void onReady() {
                     if (!over) {
-                        super.onReady();
+                        hear(super::onReady);
                     }
                 }
 

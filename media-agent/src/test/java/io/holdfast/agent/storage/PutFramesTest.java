@@ -45,9 +45,19 @@ class PutFramesTest {
         assertThat(frames.session).isEqualTo(request.getSession());
         assertThat(frames.sequence).isEqualTo(300);
         assertThat(texts(frames)).isEqualTo(request.getFramesList());
-        byte[] buffer = frames.buffer;
+    }
+
+    @Test
+    void largeRequestsShareBuffers() {
+        byte[] large =
+                request.toBuilder()
+                        .addFrames(ByteString.copyFrom(new byte[1 << 19]))
+                        .build()
+                        .toByteArray();
+        PutFrames frames = parse(large);
         frames.recycle();
-        assertThat(parse(request.toByteArray()).buffer).isSameAs(buffer);
+        assertThat(parse(request.toByteArray()).buffer.length).isLessThan(1 << 18);
+        assertThat(parse(large).buffer).isSameAs(frames.buffer);
     }
 
     @Test
@@ -142,6 +152,11 @@ class PutFramesTest {
         for (int i = 0; i < 32; i++) {
             large.give(given);
         }
-        assertThat(IntStream.range(0, 32).filter(_ -> large.take(1) == given).count()).isEqualTo(7);
+        assertThat(IntStream.range(0, 32).filter(_ -> large.take(1 << 20) == given).count())
+                .isEqualTo(7);
+        large.give(given);
+        large.clear();
+        assertThat(large.bytes()).isZero();
+        assertThat(large.take(1 << 20)).isNotSameAs(given);
     }
 }

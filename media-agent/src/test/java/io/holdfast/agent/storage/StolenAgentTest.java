@@ -57,6 +57,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -191,6 +192,36 @@ class StolenAgentTest extends StorageContract {
             call.cancel("it has cost enough", null);
         }
         assertAlarm("busy");
+    }
+
+    /** Such as that memory outside the heap has run out, which ends no process. */
+    @Test
+    void aReadThatEndsByAnErrorGivesItsPlaceBack() throws Exception {
+        StorageSession session = open(backupTicket(1, "evil"));
+        byte[] frame = TestFrames.piece(1, 1, 100).node();
+        StorageClient evil = evil();
+        putAll(evil, session, List.of(frame));
+        AtomicInteger failed = new AtomicInteger();
+        store.onRead =
+                () -> {
+                    failed.incrementAndGet();
+                    throw new InternalError("as the test has asked");
+                };
+        for (int i = 0; i < 200 && failed.get() <= limits().readStreams(); i++) {
+            assertThatThrownBy(() -> evil.read(session, TestFrames.id(frame)))
+                    .isInstanceOf(RemoteException.class);
+        }
+        assertThat(failed.get()).isGreaterThan(limits().readStreams());
+    }
+
+    @Test
+    void framesThatAreRefusedLeaveNoBufferBehind() throws Exception {
+        StorageSession session = open(backupTicket(1, "evil"));
+        StorageClient evil = evil();
+        evil.closeSession(session);
+        assertThatThrownBy(() -> putAll(evil, session, List.of(TestFrames.data(1, 3 << 20))))
+                .isInstanceOf(RemoteException.Refused.class);
+        assertThat(service.buffers.bytes()).isZero();
     }
 
     private StorageClient evil() {
