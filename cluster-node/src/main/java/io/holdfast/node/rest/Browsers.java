@@ -22,7 +22,7 @@ import io.netty.util.ReferenceCountUtil;
  * Bounds the connections of a server at which everybody may shake hands. A connection is a stranger's until it has shown a
  * session. Strangers make way for each other, and those who are known for each other, as {@link OpenConnections} says. A
  * connection carries one request at a time, as a browser's does, and has a {@link RequestDeadline}; {@link HeadParts} and
- * {@link TlsAnswers} bound its memory. A stranger's ends after {@value #OF_STRANGER} answers, so that what he can ask is paced
+ * {@link TlsRecords} bound its memory and its work. A stranger's ends after {@value #OF_STRANGER} answers, so that what he can ask is paced
  * with his connections. Thread-safe.
  */
 public final class Browsers implements NettyServerCustomizer {
@@ -33,6 +33,7 @@ public final class Browsers implements NettyServerCustomizer {
     private final OpenConnections strangers = new OpenConnections(Doorman.AT_ONCE);
     private final OpenConnections known = new OpenConnections();
     private final StrangersBytes sent = new StrangersBytes();
+    private final TlsRecords records = new TlsRecords(System::nanoTime);
 
     /** A connection has shown a session: no flood of strangers takes its place. */
     public static void welcome(Channel channel, String who) {
@@ -55,7 +56,7 @@ public final class Browsers implements NettyServerCustomizer {
                 .addAfter(codec, null, new RequestDeadline())
                 .addAfter(codec, null, new OneAtATime());
         HeadParts.bound(channel.pipeline());
-        TlsAnswers.bound(channel.pipeline());
+        records.bound(channel, () -> channel.attr(WELCOME).get() != null);
         OpenConnections.Connection stranger = count(strangers, channel);
         channel.attr(WELCOME)
                 .set(() -> {

@@ -124,6 +124,11 @@ final class Connections
         guest(channel).ifPresent(guest -> guest.proven(who));
     }
 
+    /** The peer of a connection does again and again what no honest one does. */
+    static void floods(Channel channel) {
+        guest(channel).ifPresent(guest -> guest.floods(""));
+    }
+
     private static Optional<Doorman.Guest> guest(Channel channel) {
         return Optional.ofNullable(channel.attr(GUEST).get());
     }

@@ -81,6 +81,7 @@ public final class JoinDoor implements AutoCloseable {
     private final EventLoopGroup loop;
     private final OpenConnections strangers = new OpenConnections();
     private final StrangersBytes sent = new StrangersBytes();
+    private final TlsRecords records = new TlsRecords(System::nanoTime);
     private final Quota<UUID> downloads = new Quota<>(2, DOWNLOADS);
     private int port;
 
@@ -162,6 +163,7 @@ public final class JoinDoor implements AutoCloseable {
                         new ChunkedWriteHandler(),
                         visit);
         sent.bound(channel.pipeline());
+        records.bound(channel, () -> true);
         HeadParts.bound(channel.pipeline());
     }
 

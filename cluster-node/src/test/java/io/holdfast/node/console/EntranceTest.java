@@ -17,8 +17,10 @@ import io.holdfast.node.rest.TestPki;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Rights;
 import java.io.BufferedReader;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
@@ -242,12 +244,32 @@ class EntranceTest {
 
     @Test
     void whoAsksForNewKeysWithoutEndIsCut() throws IOException {
-        try (SSLSocket socket = connect()) {
+        InetAddress his = InetAddress.ofLiteral("127.0.0.2");
+        try (SSLSocket socket =
+                (SSLSocket) BROWSER.getSocketFactory().createSocket("127.0.0.1", port, his, 0)) {
             assertThatIOException()
                     .isThrownBy(() -> {
                         for (int i = 0; i < 50_000; i++) {
                             socket.startHandshake(); // in TLS 1.3 a KeyUpdate, which is answered
                         }
+                    });
+        }
+        assertThat(ask("POST /login", "", "x".repeat(9000)))
+                .as("from another address")
+                .startsWith("HTTP/1.1 413");
+    }
+
+    /** Each costs the console's only loop as much as a long one. */
+    @Test
+    void aStrangerSendsNoRequestByteByByte() throws IOException {
+        String request = "GET /login HTTP/1.1\r\nHost: l1\r\nA: " + "a".repeat(2_000) + "\r\n\r\n";
+        try (SSLSocket socket = connect()) {
+            assertThatIOException()
+                    .isThrownBy(() -> {
+                        for (byte each : request.getBytes(StandardCharsets.UTF_8)) {
+                            socket.getOutputStream().write(each);
+                        }
+                        var _ = new DataInputStream(socket.getInputStream()).readByte();
                     });
         }
     }

@@ -238,7 +238,7 @@ public final class Doorman implements AutoCloseable {
         }
 
         /** It is in, and says so much there that it is slowed or cut. */
-        void floods(String who) {
+        public void floods(String who) {
             Optional<Flood> begun;
             synchronized (Doorman.this) {
                 begun = waste.name(from, who, nanoClock.getAsLong());

@@ -85,7 +85,7 @@ public final class OpenConnections {
     }
 
     /** Where somebody comes from, as bounds count it: an IPv4 address, or an IPv6 network. */
-    private static ByteBuffer network(SocketAddress from) {
+    public static ByteBuffer network(SocketAddress from) {
         InetAddress address = from instanceof InetSocketAddress inet ? inet.getAddress() : null;
         byte[] bytes = address == null ? new byte[0] : address.getAddress();
         return ByteBuffer.wrap(bytes, 0, Math.min(bytes.length, NETWORK_BYTES));
