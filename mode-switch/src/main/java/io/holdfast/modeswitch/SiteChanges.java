@@ -54,12 +54,16 @@ public final class SiteChanges {
 
     /**
      * Whether a member's MBR file is of an epoch that has lost. The member has applied that one, and died before it had promised it;
-     * then the other site has begun its own of the same number. That is the lower one, and still no log has both: so the file takes it.
+     * the other site has gone on in a lower one. An MBR of that is known not to be the file's own past when its epoch has the same
+     * number, or its revision is higher: then the file takes it.
      *
-     * @param applied epoch of the MBR that the member has just applied
+     * @param applied epoch of the MBR that the member has just applied; lower than that of the file
+     * @param isNewer whether its revision is higher than that of the file
      */
-    public static boolean hasLost(Epoch file, Epoch applied, Epoch promise) {
-        return applied.equals(promise) && applied.n() == file.n() && applied.site() != file.site();
+    public static boolean hasLost(Epoch file, Epoch applied, boolean isNewer, Epoch promise) {
+        return applied.equals(promise)
+                && !applied.equals(file)
+                && (applied.n() == file.n() || isNewer);
     }
 
     static void changed(Draft d, SiteConfig next) {

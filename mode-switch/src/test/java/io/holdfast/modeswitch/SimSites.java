@@ -111,7 +111,11 @@ final class SimSites {
         boolean older = order < 0 || (order == 0 && sites.revision() < m.config.revision());
         if (older
                 && world.rules.has(Rule.SITES_NEVER_GO_BACK)
-                && !SiteChanges.hasLost(m.configEpoch, epoch, m.diskPromise)) {
+                && !SiteChanges.hasLost(
+                        m.configEpoch,
+                        epoch,
+                        sites.revision() > m.config.revision(),
+                        m.diskPromise)) {
             return;
         }
         m.configEpoch = epoch;

@@ -98,9 +98,9 @@ class SimulationTest {
         assertThat(Simulation.run(seed, SimProfile.P3, Rules.ALL).seeds).isEqualTo(1);
     }
 
-    /** DR takes a move back and dies; local takes over with the same number; then a site is removed. */
+    /** DR takes a move back and dies; local goes on in a lower epoch; then a site is removed. */
     @ParameterizedTest
-    @ValueSource(longs = {107_132, 403_235})
+    @ValueSource(longs = {107_132, 403_235, 480_693})
     void anMbrOfAnEpochThatHasLostIsReplaced(long seed) {
         assertThat(Simulation.run(seed, SimProfile.SITES_SMALL, Rules.ALL).seeds).isEqualTo(1);
     }

@@ -151,7 +151,11 @@ public final class MbrFile implements AutoCloseable {
      */
     public synchronized void update(Mbr next, Epoch promise) {
         if (next.isOlderThan(current)
-                && !SiteChanges.hasLost(current.epoch(), next.epoch(), promise)) {
+                && !SiteChanges.hasLost(
+                        current.epoch(),
+                        next.epoch(),
+                        next.revision() > current.revision(),
+                        promise)) {
             return;
         }
         current = next;
