@@ -149,7 +149,7 @@ class MbrFileTest {
             mbr.whenWritten(told::add);
             mbr.update(FIRST, FIRST.epoch());
             mbr.update(NEXT, NEXT.epoch());
-            mbr.update(leaving, leaving.epoch());
+            mbr.update(leaving, NEXT.epoch());
         }
         assertThat(told).containsExactly(leaving, NEXT);
     }
