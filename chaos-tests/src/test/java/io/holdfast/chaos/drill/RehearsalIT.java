@@ -153,7 +153,8 @@ class RehearsalIT {
             try (Stream<Path> lineages = Files.list(data.resolve("raft").resolve("lineages"))) {
                 all.put("lineages of " + node, lineages.sorted().toList().hashCode());
             }
-            try (Stream<Path> names = Files.list(data)) {
+            // A storage writes down what clients have sent a minute after their backups.
+            try (Stream<Path> names = Files.list(data).filter(name -> !name.endsWith("sent"))) {
                 all.put("folders of " + node, names.sorted().toList().hashCode());
             }
         }
