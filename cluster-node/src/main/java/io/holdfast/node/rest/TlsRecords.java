@@ -89,7 +89,7 @@ final class TlsRecords {
         return again;
     }
 
-    private boolean wasCut(ByteBuffer address, long now) {
+    private synchronized boolean wasCut(ByteBuffer address, long now) {
         Long last = cut.get(address);
         return last != null && now - last < REMEMBERED_NANOS;
     }
@@ -138,6 +138,9 @@ final class TlsRecords {
             // For each part: he may have begun long records on many connections before he was cut
             // on the first.
             if (!header.hasRemaining() && !mayGoOn()) {
+                if (wasCut(from, nanoClock.getAsLong())) {
+                    Connections.floods(context.channel());
+                }
                 Connections.cut(context.channel());
                 return;
             }
