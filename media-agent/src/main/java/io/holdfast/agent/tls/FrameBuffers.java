@@ -203,7 +203,10 @@ final class FrameBuffers extends ChannelDuplexHandler {
         return readFrames;
     }
 
-    /** Those of the frames that begin a call or an answer, or may take as long: settings mean a look at each stream. */
+    /**
+     * Those of the frames that begin a call or an answer, or may take as long: settings mean a look at each stream, and DATA for
+     * one that is gone an exception and a reset.
+     */
     long heavyFrames() {
         return readHeavy;
     }
@@ -250,10 +253,12 @@ final class FrameBuffers extends ChannelDuplexHandler {
     private void begin(ChannelHandlerContext context) {
         int length = (header[0] & 0xff) << 16 | (header[1] & 0xff) << 8 | header[2] & 0xff;
         boolean data = header[3] == DATA;
+        stream = ByteBuffer.wrap(header).getInt(5) & Integer.MAX_VALUE;
         readFrames++;
         readHeavy +=
                 switch (header[3]) {
-                    case DATA, WINDOW, PING, RESET -> 0;
+                    case DATA -> http.stream(stream) == null ? 1 : 0;
+                    case WINDOW, PING, RESET -> 0;
                     default -> 1;
                 };
         readUnusual += data ? 0 : Math.max(0, Math.min(length, MAX_FRAME_BYTES) - USUAL_BYTES);
@@ -269,7 +274,6 @@ final class FrameBuffers extends ChannelDuplexHandler {
             end(context, "it sends settings, empty messages and such without end");
             return;
         }
-        stream = ByteBuffer.wrap(header).getInt(5) & Integer.MAX_VALUE;
         if (header[3] == HEADERS && kept.bytes() > Kept.MAX_BYTES) {
             end(context, "it has left calls that take more than " + Kept.MAX_BYTES + " bytes");
             return;

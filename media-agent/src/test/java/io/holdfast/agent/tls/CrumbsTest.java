@@ -8,7 +8,11 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2Connection;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2LocalFlowController;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
+import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class CrumbsTest {
@@ -17,13 +21,18 @@ class CrumbsTest {
 
     private long now;
     private final Crumbs.Account account = new Crumbs.Account(() -> now);
+    private final DefaultHttp2Connection http = new DefaultHttp2Connection(false);
     private int named;
+
+    @BeforeEach
+    void call() throws Http2Exception {
+        http.local().flowController(new DefaultHttp2LocalFlowController(http));
+        http.local().createStream(1, false);
+    }
 
     /** @param ofTls bytes of each read that TLS keeps for itself */
     private EmbeddedChannel channel(boolean welcome, int ofTls) {
-        FrameBuffers frames =
-                new FrameBuffers(
-                        "thief", new FrameBuffers.Kept(), new DefaultHttp2Connection(false));
+        FrameBuffers frames = new FrameBuffers("thief", new FrameBuffers.Kept(), http);
         EmbeddedChannel channel =
                 new EmbeddedChannel(
                         new Crumbs(frames, account, welcome, () -> named++),
@@ -42,7 +51,9 @@ class CrumbsTest {
     private static int send(EmbeddedChannel channel, int ofTls, int frames, int type, int length) {
         ByteBuf read = Unpooled.buffer().writeZero(ofTls);
         for (int i = 0; i < frames; i++) {
-            read.writeMedium(length).writeByte(type).writeByte(0).writeInt(1).writeZero(length);
+            read.writeMedium(length).writeByte(type).writeByte(0).writeInt(1);
+            // One message where there is room for it, and else part of an endless one.
+            read.writeBytes(length < 5 ? new byte[] {1} : message(length));
         }
         int sent = 0;
         for (; sent < 1_000 && channel.config().isAutoRead(); sent++) {
@@ -50,6 +61,10 @@ class CrumbsTest {
             var _ = channel.releaseInbound();
         }
         return sent;
+    }
+
+    private static byte[] message(int length) {
+        return ByteBuffer.allocate(length).putInt(1, length - 5).array();
     }
 
     private void pass(EmbeddedChannel channel, int millis) {
@@ -67,6 +82,13 @@ class CrumbsTest {
         assertThat(send(channel, 0, 5_000, DATA, 1)).isEqualTo(10);
         assertThat(channel.isOpen()).isTrue();
         assertThat(named).isZero();
+    }
+
+    /** HTTP/2 answers each with a reset, and only a server counts those. */
+    @Test
+    void soDoFewForACallThatIsOver() {
+        var _ = http.stream(1).close();
+        assertThat(send(channel(true, 0), 0, 100, DATA, 1)).isLessThan(30);
     }
 
     @Test
