@@ -8,12 +8,15 @@ import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.TestKeys;
@@ -27,6 +30,7 @@ import io.holdfast.agent.proto.v1.Ticket;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.tls.GrpcServerHost;
 import io.holdfast.agent.tls.PeerIdentity;
+import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Tickets;
@@ -212,6 +216,61 @@ class StolenAgentTest extends StorageContract {
                     .isInstanceOf(RemoteException.class);
         }
         assertThat(failed.get()).isGreaterThan(limits().readStreams());
+    }
+
+    @Test
+    void aReadThatIsDoneKeepsItsPlaceWhileItsAnswerWaits() throws Exception {
+        TestFrames.Piece piece = TestFrames.piece(1, 1, 3 << 20);
+        byte[] frame = piece.below().getFirst();
+        StorageClient evil = evil();
+        StorageSession backup = open(backupTicket(1, "evil"));
+        putAll(evil, backup, piece.below());
+        var _ = evil.commitPiece(backup, piece.header());
+        UUID job = new UUID(8, 2);
+        Ticket ticket = sign(naming(piece, ticket(job, "evil", Purpose.RESTORE)));
+        StorageSession session = evil.openSession(job, INPUT, Purpose.RESTORE, ticket);
+        var _ = evil.read(session, TestFrames.id(piece.header()));
+        var _ = evil.read(session, TestFrames.id(piece.node()));
+        TlsMaterial his = PKI.member(PeerIdentity.AGENT, "evil");
+        ManagedChannel narrow =
+                NettyChannelBuilder.forAddress("127.0.0.1", host.port())
+                        .sslContext(
+                                GrpcSslContexts.forClient()
+                                        .keyManager(his.keyManager())
+                                        .trustManager(
+                                                his.trustManager(Set.of(PeerIdentity.STORAGE)))
+                                        .build())
+                        .flowControlWindow(1 << 16)
+                        .build();
+        open.add(narrow::shutdownNow);
+        List<String> answers = new ArrayList<>();
+        for (int i = 0; i < 6; i++) {
+            var answer = new CompletableFuture<String>();
+            var call = narrow.newCall(StorageGrpc.getReadMethod(), CallOptions.DEFAULT);
+            call.start(
+                    new ClientCall.Listener<>() {
+                        @Override
+                        public void onHeaders(Metadata headers) {
+                            answer.complete("served");
+                        }
+
+                        @Override
+                        public void onClose(Status status, Metadata trailers) {
+                            answer.complete(status.toString());
+                        }
+                    },
+                    new Metadata());
+            call.sendMessage(
+                    ReadRequest.newBuilder()
+                            .setContext(Wire.context(PKI.cluster, ONE))
+                            .setSession(Wire.bytes(session.id()))
+                            .setIds(Wire.bytes(List.of(TestFrames.id(frame))))
+                            .build());
+            call.halfClose();
+            answers.add(answer.join());
+        }
+        assertThat(answers).startsWith("served", "served");
+        assertThat(answers.subList(2, 6)).allMatch(answer -> answer.contains("which is its part"));
     }
 
     @Test
