@@ -13,7 +13,7 @@ import java.util.function.Supplier;
  * Slows down who guesses passwords, and nobody else. Wrong tries count against where they come from, never against a name alone:
  * else a stranger could lock the operator out on the day of a disaster.
  *
- * <p>One password is hashed at a time, which bounds memory and processor. Sources that were wrong more than twice queue among themselves
+ * <p>One password is hashed at a time, which bounds memory and processor. Sources that were wrong more than twice, or whose network often was, queue among themselves
  * first, so at most one of them stands before anybody else. Thread-safe; blocks.
  */
 final class Throttle {
@@ -22,11 +22,13 @@ final class Throttle {
 
     private static final int FREE_FOR_ALL_NAMES = 30;
     private static final int SLIPS = 2;
+    private static final int SLIPS_OF_NETWORK = 16;
     private static final int MOST_WAITING = 64;
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     private final Tries byName = new Tries(FREE);
     private final Tries bySource = new Tries(FREE_FOR_ALL_NAMES);
+    private final Tries byNetwork = new Tries(Integer.MAX_VALUE);
     private final Semaphore hashing = new Semaphore(1, true);
     private final Semaphore suspects = new Semaphore(1, true);
     private final InstantSource clock;
@@ -35,16 +37,21 @@ final class Throttle {
         this.clock = clock;
     }
 
-    /** The source of an address: of IPv6 its network, since everybody has a whole one. */
+    /** The source of an address: of IPv6 its network, since everybody has a whole one. Before the slash stands its /16, or /48. */
     static String source(InetAddress address) {
         byte[] bytes = address.getAddress();
-        return HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, 8));
+        int wider = bytes.length == Integer.BYTES ? 2 : 6;
+        return HexFormat.of().formatHex(bytes, 0, wider)
+                + "/"
+                + HexFormat.of().formatHex(bytes, wider, wider + 2);
     }
 
     /** Tries a password; {@code guess} is empty for a wrong one. @throws Denied when it was not tried */
     <T> Optional<T> attempt(String source, String name, Supplier<Optional<T>> guess) throws Denied {
         String both = source + " " + name;
-        boolean suspect = begin(source, both) > SLIPS;
+        String network = source.split("/", -1)[0]; // a known browser is one by itself
+        boolean slips = begin(source, both) > SLIPS;
+        boolean suspect = byNetwork.begin(network, clock.instant()) > SLIPS_OF_NETWORK || slips;
         if (suspect) {
             enter(suspects);
         }
@@ -53,6 +60,7 @@ final class Throttle {
             if (result.isPresent()) {
                 byName.forget(both);
                 bySource.takeBack(source);
+                byNetwork.takeBack(network);
             }
             return result;
         } finally {

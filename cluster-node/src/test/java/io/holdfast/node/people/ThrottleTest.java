@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -62,14 +63,28 @@ class ThrottleTest {
 
     @Test
     void whoWasNeverWrongPassesThoseWhoWere() throws InterruptedException {
-        List<String> order = new CopyOnWriteArrayList<>();
-        Semaphore go = new Semaphore(0);
         Stream.of("a", "b", "c")
                 .forEach(source ->
                         IntStream.range(0, 3)
                                 .forEach(_ -> assertThat(isJudged(source, "ada")).isTrue()));
+        assertThat(judged(List.of("a", "b", "c", "desk"))).containsExactly("a", "desk", "b", "c");
+    }
+
+    @Test
+    void everNewAddressesOfOneNetworkAreNotNeverWrong() throws InterruptedException {
+        IntFunction<String> his = n -> Throttle.source(InetAddress.ofLiteral("10.7." + n + ".1"));
+        IntStream.range(0, 20).forEach(n -> assertThat(isJudged(his.apply(n), "ada")).isTrue());
+        String desk = Throttle.source(InetAddress.ofLiteral("10.8.0.1"));
+        assertThat(judged(List.of(his.apply(21), his.apply(22), desk, "a known browser")))
+                .containsExactly(his.apply(21), desk, "a known browser", his.apply(22));
+    }
+
+    /** In which order those are judged who come one after the other, while the first is. */
+    private List<String> judged(List<String> sources) throws InterruptedException {
+        List<String> order = new CopyOnWriteArrayList<>();
+        Semaphore go = new Semaphore(0);
         List<Thread> threads = new ArrayList<>();
-        for (String source : List.of("a", "b", "c", "desk")) {
+        for (String source : sources) {
             Thread thread =
                     Thread.ofPlatform()
                             .start(
@@ -91,7 +106,7 @@ class ThrottleTest {
         for (Thread thread : threads) {
             thread.join();
         }
-        assertThat(order).containsExactly("a", "desk", "b", "c");
+        return order;
     }
 
     @Test
