@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * Stands between TLS and HTTP/2 where an agent speaks. What comes of a message stays in memory until somebody reads it,
  * as one object for each DATA frame, which keeps the buffer that it came in. So whoever sends a message in frames of
  * one byte, or each byte among many others, would fill a process' memory with little effort. Here the content of each
- * DATA frame gets a buffer of its own, and counts for what it takes until it has been read ({@link Unparsed}). Who keeps too
+ * DATA frame gets a buffer of its own ({@link Lasting}), and counts for what it takes until it has been read ({@link Unparsed}). Who keeps too
  * much, or pads DATA, which no gRPC does, loses the connection.
  *
  * <p>What a peer is sent counts too, until the peer has taken it. gRPC waits with messages until there is room, but not
@@ -290,7 +290,7 @@ final class FrameBuffers extends ChannelDuplexHandler {
             passing = length;
             return;
         }
-        content = context.alloc().buffer(length, length);
+        content = Lasting.buffer(length);
     }
 
     /** A call is answered by more frames than it begins with; one that is refused, by one alone. */

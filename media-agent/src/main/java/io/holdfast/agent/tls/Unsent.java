@@ -1,5 +1,6 @@
 package io.holdfast.agent.tls;
 
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufHolder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundHandlerAdapter;
@@ -23,6 +24,9 @@ final class Unsent extends ChannelOutboundHandlerAdapter {
 
     /** Each takes some hundred bytes of heap. An agent asks for 512 frames ahead on each read. */
     static final long MAX_PARTS = 50_000;
+
+    /** A shorter part could keep many times its size in Netty's pool. */
+    private static final int POOLED_BYTES = 256 << 10;
 
     private final Count count;
     private final Http2Connection http;
@@ -68,6 +72,15 @@ final class Unsent extends ChannelOutboundHandlerAdapter {
         }
     }
 
+    private static ByteBufHolder apart(ByteBufHolder part) {
+        ByteBuf pooled = part.content();
+        try {
+            return part.replace(Lasting.buffer(pooled.readableBytes()).writeBytes(pooled));
+        } finally {
+            pooled.release();
+        }
+    }
+
     @Override
     public void write(ChannelHandlerContext context, Object command, ChannelPromise promise) {
         if (!(command instanceof ByteBufHolder part)) {
@@ -75,11 +88,12 @@ final class Unsent extends ChannelOutboundHandlerAdapter {
             return;
         }
         int size = part.content().readableBytes();
+        ByteBufHolder waiting = size < POOLED_BYTES ? apart(part) : part;
         long bytes = count.bytes.addAndGet(size);
         long parts = count.parts.incrementAndGet();
         var _ =
                 context.write(
-                        command,
+                        waiting,
                         promise.unvoid()
                                 .addListener(_ -> {
                                     count.bytes.addAndGet(-size);

@@ -337,10 +337,12 @@ class RawFramesTest {
     }
 
     private static long directBytes() {
-        return ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+        // Which of them counts Netty's depends on the JVM's options.
+        return Math.max(
+                PlatformDependent.usedDirectMemory(),
+                ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
                         .mapToLong(BufferPoolMXBean::getMemoryUsed)
-                        .sum()
-                + Math.max(0, PlatformDependent.usedDirectMemory());
+                        .sum());
     }
 
     /** HTTP/2 lets go of a stream when its reset has been written, and he says when that is. */
@@ -365,6 +367,46 @@ class RawFramesTest {
             assertThat(directBytes() - before).isLessThan(100_000_000);
             assertThat(bears(socket)).as("a line that was only stalled goes on").isTrue();
         }
+    }
+
+    /** Netty's pool keeps room for 32 of a size while one of them is in use, and for no other size. */
+    @Test
+    @Tag("slow")
+    void oneFrameInManyKeepsNoRoomForTheOthers() throws IOException {
+        try (GrpcServerHost host = storage(0, 0);
+                SSLSocket socket = calling(host.port())) {
+            readUntil(socket, SETTINGS);
+            readUntil(socket, SETTINGS); // the answer to ours
+            OutputStream out = socket.getOutputStream();
+            out.write(frame(SETTINGS, 1, 0, new byte[0]));
+            out.write(endless(1));
+            long before = directBytes();
+            int call = 3;
+            for (int bytes : new int[] {1_025, 1_537, 2_049, 3_073, 4_097, 6_145}) {
+                int first = call;
+                for (; call < first + 2 * 12; call += 2) {
+                    ByteArrayOutputStream frames = new ByteArrayOutputStream();
+                    frames.writeBytes(endless(call));
+                    for (int i = 1; frames.size() < 1_900_000; i++) {
+                        frames.writeBytes(frame(0, 0, i % 32 == 0 ? 1 : call, new byte[bytes]));
+                    }
+                    assertThat(takes(socket, frames.toByteArray())).isTrue();
+                }
+                for (int over = first; over < call; over += 2) {
+                    assertThat(takes(socket, frame(RESET, 0, over, new byte[4]))).isTrue();
+                }
+            }
+            assertThat(directBytes() - before).isLessThan(60_000_000);
+        }
+    }
+
+    /** A call whose request begins, and will have 8 MB. */
+    private static byte[] endless(int call) {
+        ByteArrayOutputStream frames = new ByteArrayOutputStream();
+        frames.writeBytes(read(call));
+        frames.writeBytes(
+                frame(0, 0, call, ByteBuffer.allocate(5).put((byte) 0).putInt(8_000_000).array()));
+        return frames.toByteArray();
     }
 
     /** gRPC is done with such a call, and tells HTTP/2 nothing. */
