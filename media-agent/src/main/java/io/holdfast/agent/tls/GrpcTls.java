@@ -57,6 +57,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * gRPC over mutual TLS 1.3 (BoringSSL where it is available, else the JDK). Messages are at most 8
@@ -136,6 +137,15 @@ public final class GrpcTls {
                         .clientAuth(ClientAuth.REQUIRE);
         Set<String> callers = new HashSet<>();
         services.values().forEach(callers::addAll);
+        if (!OpenSsl.isAvailable() && callers.contains(PeerIdentity.AGENT)) {
+            LoggerFactory.getLogger(GrpcTls.class)
+                    .warn(
+                            "BoringSSL does not load ({}). With the JDK's TLS in its place, a stolen"
+                                    + " agent can stop this process at {}. Let programs run from {}",
+                            String.valueOf(OpenSsl.unavailabilityCause()),
+                            addresses,
+                            System.getProperty("java.io.tmpdir"));
+        }
         NettyServerBuilder builder =
                 ServerLoops.in(
                                 NettyServerBuilder.forAddress(addresses.get(0)),
