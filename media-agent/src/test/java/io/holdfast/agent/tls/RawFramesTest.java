@@ -382,7 +382,7 @@ class RawFramesTest {
             out.write(endless(1));
             long before = directBytes();
             int call = 3;
-            for (int bytes : new int[] {1_025, 1_537, 2_049, 3_073, 4_097, 6_145}) {
+            for (int bytes : new int[] {1_025, 1_537, 2_049, 3_073, 4_097, 6_145, 16_000}) {
                 int first = call;
                 for (; call < first + 2 * 12; call += 2) {
                     ByteArrayOutputStream frames = new ByteArrayOutputStream();
