@@ -1,73 +1,69 @@
 package io.holdfast.node.people;
 
+import io.holdfast.agent.tls.WaitingLine;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Slows down who guesses passwords, and nobody else. Wrong tries count against where they come from, never against a name alone:
  * else a stranger could lock the operator out on the day of a disaster.
  *
- * <p>One password is hashed at a time, which bounds memory and processor. Sources that were wrong more than twice, or whose network often was, queue among themselves
- * first, so at most one of them stands before anybody else. Thread-safe; blocks.
+ * <p>One password is hashed at a time, which bounds memory and processor. Known browsers take turns with all others, and those by
+ * network and then by address; a right password does not count as a turn. Thread-safe; blocks.
  */
 final class Throttle {
     /** Wrong tries of one source at one name before it has to wait. */
     static final int FREE = 5;
 
     private static final int FREE_FOR_ALL_NAMES = 30;
-    private static final int SLIPS = 2;
-    private static final int SLIPS_OF_NETWORK = 16;
     private static final int MOST_WAITING = 64;
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     private final Tries byName = new Tries(FREE);
     private final Tries bySource = new Tries(FREE_FOR_ALL_NAMES);
-    private final Tries byNetwork = new Tries(Integer.MAX_VALUE);
-    private final Semaphore hashing = new Semaphore(1, true);
-    private final Semaphore suspects = new Semaphore(1, true);
+    private final WaitingLine<CompletableFuture<Boolean>> line = new WaitingLine<>();
     private final InstantSource clock;
+    private boolean isHashing;
 
     Throttle(InstantSource clock) {
         this.clock = clock;
     }
 
-    /** The source of an address: of IPv6 its network, since everybody has a whole one. Before the slash stands its /16, or /48. */
+    /** The source of an address: of IPv6 its network, since everybody has a whole one. Two wider networks stand before it. */
     static String source(InetAddress address) {
         byte[] bytes = address.getAddress();
-        int wider = bytes.length == Integer.BYTES ? 2 : 6;
-        return HexFormat.of().formatHex(bytes, 0, wider)
-                + "/"
-                + HexFormat.of().formatHex(bytes, wider, wider + 2);
+        int own = Math.min(bytes.length, 8);
+        return IntStream.rangeClosed(own - 2, own)
+                .mapToObj(length -> HexFormat.of().formatHex(bytes, 0, length))
+                .collect(Collectors.joining("/"));
+    }
+
+    private static List<String> path(String source) {
+        return List.of(((source.contains("/") ? "new/" : "known/") + source).split("/", -1));
     }
 
     /** Tries a password; {@code guess} is empty for a wrong one. @throws Denied when it was not tried */
     <T> Optional<T> attempt(String source, String name, Supplier<Optional<T>> guess) throws Denied {
         String both = source + " " + name;
-        String network = source.split("/", -1)[0]; // a known browser is one by itself
-        boolean slips = begin(source, both) > SLIPS;
-        boolean suspect = byNetwork.begin(network, clock.instant()) > SLIPS_OF_NETWORK || slips;
-        if (suspect) {
-            enter(suspects);
-        }
-        try {
-            Optional<T> result = hash(guess);
-            if (result.isPresent()) {
-                byName.forget(both);
-                bySource.takeBack(source);
-                byNetwork.takeBack(network);
-            }
-            return result;
-        } finally {
-            if (suspect) {
-                suspects.release();
+        begin(source, both);
+        Optional<T> result = inTurn(path(source), guess);
+        if (result.isPresent()) {
+            byName.forget(both);
+            bySource.takeBack(source);
+            synchronized (this) {
+                line.forgive(path(source));
             }
         }
+        return result;
     }
 
     /** Counts nothing. @throws Denied when this source would have to wait */
@@ -76,36 +72,48 @@ final class Throttle {
         var _ = bySource.wrong(source, clock.instant());
     }
 
-    private synchronized int begin(String source, String both) throws Denied {
+    private synchronized void begin(String source, String both) throws Denied {
         var _ = byName.begin(both, clock.instant());
         try {
-            return bySource.begin(source, clock.instant());
+            var _ = bySource.begin(source, clock.instant());
         } catch (Denied e) {
             byName.takeBack(both);
             throw e;
         }
     }
 
-    /** Does work with Argon2id when it is its turn. */
+    /** Does work with Argon2id for somebody who is signed in, when it is its turn. */
     <T> T hash(Supplier<T> work) throws Denied {
-        enter(hashing);
+        return inTurn(path("signed in"), work);
+    }
+
+    private <T> T inTurn(List<String> path, Supplier<T> work) throws Denied {
+        CompletableFuture<Boolean> turn = new CompletableFuture<>();
+        synchronized (this) {
+            line.add(turn, path);
+            if (!isHashing) {
+                handOn();
+            } else if (line.size() > MOST_WAITING) {
+                line.ofLargest().complete(false);
+            }
+        }
+        if (!turn.completeOnTimeout(false, PATIENCE.toSeconds(), TimeUnit.SECONDS).join()) {
+            throw new Denied(
+                    "Too many sign in at this node right now. Try again, or at another node.",
+                    true);
+        }
         try {
             return work.get();
         } finally {
-            hashing.release();
+            handOn();
         }
     }
 
-    private static void enter(Semaphore queue) throws Denied {
-        try {
-            if (queue.getQueueLength() < MOST_WAITING
-                    && queue.tryAcquire(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
-                return;
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    /** Passes over those who have given up. */
+    private synchronized void handOn() {
+        isHashing = false;
+        while (!isHashing && line.size() > 0) {
+            isHashing = line.next().complete(true);
         }
-        throw new Denied(
-                "Too many sign in at this node right now. Try again, or at another node.", true);
     }
 }

@@ -72,11 +72,12 @@ class ThrottleTest {
 
     @Test
     void everNewAddressesOfOneNetworkAreNotNeverWrong() throws InterruptedException {
-        IntFunction<String> his = n -> Throttle.source(InetAddress.ofLiteral("10.7." + n + ".1"));
+        IntFunction<String> his = n -> Throttle.source(InetAddress.ofLiteral("10.7.1." + n));
         IntStream.range(0, 20).forEach(n -> assertThat(isJudged(his.apply(n), "ada")).isTrue());
-        String desk = Throttle.source(InetAddress.ofLiteral("10.8.0.1"));
-        assertThat(judged(List.of(his.apply(21), his.apply(22), desk, "a known browser")))
-                .containsExactly(his.apply(21), desk, "a known browser", his.apply(22));
+        String near = Throttle.source(InetAddress.ofLiteral("10.7.2.1"));
+        String far = Throttle.source(InetAddress.ofLiteral("10.8.0.1"));
+        assertThat(judged(List.of(his.apply(21), his.apply(22), near, far, "a known browser")))
+                .containsExactly(his.apply(21), "a known browser", far, near, his.apply(22));
     }
 
     /** In which order those are judged who come one after the other, while the first is. */

@@ -18,7 +18,7 @@ import java.util.function.Predicate;
  * that one is next whose last turn is longest ago, so each gets as many turns however many of it wait. Within the narrowest
  * the newest is next: when there are too many for all, the oldest have given up already. For one thread.
  */
-final class WaitingLine<T> {
+public final class WaitingLine<T> {
     /** Parties whose last turn is remembered. */
     private static final int REMEMBERED = 4096;
 
@@ -39,12 +39,13 @@ final class WaitingLine<T> {
         }
     }
 
-    int size() {
+    /** How many wait. */
+    public int size() {
         return paths.size();
     }
 
     /** @param path no name in it stands for a party of another width elsewhere */
-    void add(T one, List<String> path) {
+    public void add(T one, List<String> path) {
         paths.put(one, path);
         Party party = all;
         for (String name : path) {
@@ -56,7 +57,7 @@ final class WaitingLine<T> {
     }
 
     /** Takes out whose turn it is. Somebody must wait. */
-    T next() {
+    public T next() {
         T one =
                 first(
                         Comparator.<Party>comparingLong(p -> lastTurn.getOrDefault(p.name, 0L))
@@ -72,12 +73,12 @@ final class WaitingLine<T> {
     }
 
     /** The parties of a path have used their turn well: it does not count. */
-    void forgive(List<String> path) {
+    public void forgive(List<String> path) {
         path.forEach(lastTurn::remove);
     }
 
     /** Takes out the oldest of the largest party. Somebody must wait. */
-    T ofLargest() {
+    public T ofLargest() {
         T one =
                 first(
                         Comparator.<Party>comparingInt(p -> -p.size)
