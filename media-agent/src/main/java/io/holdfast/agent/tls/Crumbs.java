@@ -4,8 +4,10 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
+import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSsl;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +33,13 @@ final class Crumbs extends ChannelDuplexHandler {
     /** What TLS adds to each record. It does not show them, but this does. */
     private static final int RECORD_BYTES = 22;
 
+    /** The JDK's TLS takes any number of requests for new keys in a record, at 15 microseconds for 5 bytes. */
+    private static final int OF_JDK_RECORD = 16;
+
+    /** Records of the JDK's TLS that may wait for an agent: more than {@link FrameBuffers} lets frames wait. */
+    static final int MOST_WAITING = 40_000;
+
+    private final boolean jdk;
     private final FrameBuffers frames;
     private final Account account;
     private final boolean welcome;
@@ -48,6 +57,8 @@ final class Crumbs extends ChannelDuplexHandler {
         private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
         private final LongSupplier nanoClock;
+
+        private final AtomicInteger waiting = new AtomicInteger();
 
         /** When it owes nothing. */
         private long free;
@@ -91,6 +102,12 @@ final class Crumbs extends ChannelDuplexHandler {
      * @param floods told when the agent goes on and on
      */
     Crumbs(FrameBuffers frames, Account account, boolean welcome, Runnable floods) {
+        this(frames, account, welcome, floods, !OpenSsl.isAvailable());
+    }
+
+    /** @param jdk whether TLS is the JDK's, in the place of BoringSSL */
+    Crumbs(FrameBuffers frames, Account account, boolean welcome, Runnable floods, boolean jdk) {
+        this.jdk = jdk;
         this.frames = frames;
         this.account = account;
         this.welcome = welcome;
@@ -125,7 +142,7 @@ final class Crumbs extends ChannelDuplexHandler {
         records = Math.max(records, (readBytes - frames.bytes()) / RECORD_BYTES);
         long all =
                 OF_READ * reads
-                        + records
+                        + records * (jdk ? OF_JDK_RECORD : 1)
                         + frames.frames()
                         + OF_HEAVY * frames.heavyFrames()
                         + frames.unusualBytes() / BYTES_THAT_COST
@@ -162,8 +179,22 @@ final class Crumbs extends ChannelDuplexHandler {
 
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-        writtenBytes += message instanceof ByteBuf out ? out.readableBytes() : 0;
-        var _ = context.write(message, promise);
+        int bytes = message instanceof ByteBuf out ? out.readableBytes() : 0;
+        writtenBytes += bytes;
+        if (!jdk || bytes == 0) {
+            var _ = context.write(message, promise);
+            return;
+        }
+        // It answers each request for new keys by itself, whether the agent reads or not.
+        boolean tooMany = account.waiting.incrementAndGet() > MOST_WAITING;
+        var _ =
+                context.write(
+                        message,
+                        promise.unvoid().addListener(_ -> account.waiting.decrementAndGet()));
+        if (tooMany && context.channel().isOpen()) {
+            floods.run();
+            var _ = context.close();
+        }
     }
 
     @Override

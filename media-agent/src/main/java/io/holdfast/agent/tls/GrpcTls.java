@@ -141,7 +141,7 @@ public final class GrpcTls {
             LoggerFactory.getLogger(GrpcTls.class)
                     .warn(
                             "BoringSSL does not load ({}). With the JDK's TLS in its place, a stolen"
-                                    + " agent can stop this process at {}. Let programs run from {}",
+                                    + " agent can slow this process at {}. Let programs run from {}",
                             String.valueOf(OpenSsl.unavailabilityCause()),
                             addresses,
                             System.getProperty("java.io.tmpdir"));

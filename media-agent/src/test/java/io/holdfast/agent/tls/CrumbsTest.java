@@ -23,6 +23,7 @@ class CrumbsTest {
     private final Crumbs.Account account = new Crumbs.Account(() -> now);
     private final DefaultHttp2Connection http = new DefaultHttp2Connection(false);
     private int named;
+    private boolean jdk;
 
     @BeforeEach
     void call() throws Http2Exception {
@@ -35,7 +36,7 @@ class CrumbsTest {
         FrameBuffers frames = new FrameBuffers("thief", new FrameBuffers.Kept(), http);
         EmbeddedChannel channel =
                 new EmbeddedChannel(
-                        new Crumbs(frames, account, welcome, () -> named++),
+                        new Crumbs(frames, account, welcome, () -> named++, jdk),
                         new ChannelInboundHandlerAdapter() {
                             @Override
                             public void channelRead(ChannelHandlerContext context, Object read) {
@@ -94,6 +95,32 @@ class CrumbsTest {
     @Test
     void soDoRecordsOfOneByte() {
         assertThat(send(channel(true, 22 * 1_000), 22 * 1_000, 1, DATA, 991)).isLessThan(110);
+    }
+
+    @Test
+    void whatTheJdksTlsKeepsForItselfCostsMore() {
+        jdk = true;
+        assertThat(send(channel(true, 4 * 22), 4 * 22, 4, DATA, 16_000))
+                .as("a backup")
+                .isEqualTo(1_000);
+        assertThat(send(channel(true, 16_000), 16_000, 1, DATA, 1)).isLessThan(12);
+    }
+
+    @Test
+    void whoLetsTheAnswersOfTheJdksTlsWaitIsCut() {
+        jdk = true;
+        for (int connection = 1; connection <= 2; connection++) {
+            EmbeddedChannel channel = channel(true, 0);
+            int written = 0;
+            for (; channel.isOpen() && written < 2 * Crumbs.MOST_WAITING; written++) {
+                var _ =
+                        channel.pipeline()
+                                .context(FrameBuffers.class)
+                                .write(Unpooled.wrappedBuffer(new byte[27]));
+            }
+            assertThat(written).isEqualTo(Crumbs.MOST_WAITING + 1);
+            assertThat(named).isEqualTo(connection);
+        }
     }
 
     @Test
