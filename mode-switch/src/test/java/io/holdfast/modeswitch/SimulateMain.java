@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,9 @@ final class SimulateMain {
     private static final long BATCH = 200;
     private static final long PROGRESS_NANOS = 10_000_000_000L;
 
+    /** A long run goes on after a broken seed, until about so many are. */
+    private static final int MOST_BROKEN = 20;
+
     private final SimProfile profile;
     private final Rules rules;
     private final AtomicLong next;
@@ -19,7 +23,7 @@ final class SimulateMain {
     private final long from;
     private final long end;
     private final SimCounts counts = new SimCounts();
-    private volatile @Nullable SimViolation broken;
+    private final ConcurrentSkipListMap<Long, SimViolation> broken = new ConcurrentSkipListMap<>();
 
     private SimulateMain(SimProfile profile, Rules rules, long from, long seeds) {
         this.profile = profile;
@@ -135,7 +139,7 @@ final class SimulateMain {
                 }
             }
         }
-        SimViolation violation = broken;
+        SimViolation violation = broken.isEmpty() ? null : broken.firstEntry().getValue();
         if (json) {
             System.out.println(json(start, violation));
         } else {
@@ -143,6 +147,7 @@ final class SimulateMain {
             System.out.println("  " + counts);
             if (violation != null) {
                 System.out.println("  " + violation.getMessage());
+                System.out.println("  broken seeds: " + broken.keySet());
             }
         }
         return violation == null;
@@ -167,12 +172,13 @@ final class SimulateMain {
         return String.format(
                 Locale.ROOT,
                 "{\"profile\":%s,\"from\":%d,\"seeds\":%d,\"seconds\":%.1f,\"held\":%b,"
-                        + "\"violation\":%s,\"counts\":{%s}}",
+                        + "\"brokenSeeds\":%s,\"violation\":%s,\"counts\":{%s}}",
                 quoted(profile.word()),
                 from,
                 done.get(),
                 (System.nanoTime() - start) / 1e9,
                 violation == null,
+                broken.keySet(),
                 violation == null ? "null" : quoted(String.valueOf(violation.getMessage())),
                 String.join(",", counted));
     }
@@ -184,14 +190,14 @@ final class SimulateMain {
 
     private void work() {
         SimCounts mine = new SimCounts();
-        while (broken == null) {
+        while (broken.size() < MOST_BROKEN) {
             long first = next.getAndAdd(BATCH);
-            for (long seed = first; seed < Math.min(first + BATCH, end) && broken == null; seed++) {
+            for (long seed = first; seed < Math.min(first + BATCH, end); seed++) {
                 try {
                     mine.add(Simulation.run(seed, profile, rules));
                     done.incrementAndGet();
                 } catch (SimViolation e) {
-                    report(e);
+                    broken.put(seed, e);
                 }
             }
             if (first >= end) {
@@ -203,11 +209,5 @@ final class SimulateMain {
 
     private synchronized void collect(SimCounts mine) {
         counts.add(mine);
-    }
-
-    private synchronized void report(SimViolation violation) {
-        if (broken == null) {
-            broken = violation;
-        }
     }
 }
