@@ -93,11 +93,20 @@ final class PromotePhase {
     /**
      * The epoch of a fork. In P3 it leaves out the next number: an EpochChange in the old lineage may
      * have taken that one for this site, and stand, not yet applied, in a log that the fork is seeded with.
+     *
+     * <p>Where this site was the active one, a member that is down may have promised the other site's next epoch, for
+     * a planned move. The fork goes above that: else the member would fence it on its return, for an epoch that nobody opens.
      */
     private static Epoch forkEpoch(Draft d) {
         Epoch next = d.next(d.config.site());
         boolean leaveOut = d.config.profile().isP3() && d.rules.has(Rule.FORK_ABOVE_LOG);
-        return leaveOut ? next.successor(next.site()) : next;
+        boolean belowMove =
+                d.epoch.site() == d.config.site()
+                        && d.config.ownQuorum() < d.config.ownMembers().size()
+                        && !d.config.peerMembers().isEmpty()
+                        && next.compareTo(d.epoch.successor(d.config.site().peer())) < 0
+                        && d.rules.has(Rule.FORK_ABOVE_MOVE);
+        return leaveOut || belowMove ? next.successor(next.site()) : next;
     }
 
     static void seal(Draft d, Epoch next, ChangeKind kind) {

@@ -34,6 +34,10 @@ enum Rule {
     FINISH_MOVE,
     /** A planned move that does not get into the record is taken back through the record. */
     TAKE_BACK,
+    /** A planned move names a coordinator that has joined the present epoch. */
+    COORDINATOR_FOLLOWS,
+    /** A site that promotes itself again goes above the epoch of a planned move that it may have begun. */
+    FORK_ABOVE_MOVE,
     /** What only this member has is archived before it joins another lineage. */
     ARCHIVE_DIVERGENT,
     /** UNPROTECTED only after ReplState(ASYNC) is committed. */
@@ -105,5 +109,7 @@ enum Rule {
     /** A site that leaves takes over no more, not even by force. */
     LEAVING_STAYS_PASSIVE,
     /** A log that is applied again after a start does not bring older members back. */
-    SITES_NEVER_GO_BACK
+    SITES_NEVER_GO_BACK,
+    /** An MBR file of an epoch that has lost takes the MBR of the one that has won. */
+    LOST_MBR_YIELDS
 }

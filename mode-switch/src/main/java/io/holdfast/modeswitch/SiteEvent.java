@@ -63,7 +63,15 @@ public sealed interface SiteEvent {
     }
 
     /** What a member of the other site said when the operator's command asked it. */
-    record Sight(String member, SiteRole role, Epoch epoch) {}
+    record Sight(String member, SiteRole role, Epoch epoch) {
+        /**
+         * Whether a planned move out of this epoch may name it as coordinator. One that stands by in an older
+         * epoch follows no log that would tell it so, and once the move has begun nobody is active whom it could join.
+         */
+        public boolean standsByIn(Epoch active) {
+            return role == SiteRole.STANDBY && epoch.equals(active);
+        }
+    }
 
     /** A member of the own site collects promises for an epoch. */
     record PromiseAsked(String candidate, Epoch epoch) implements SiteEvent {}

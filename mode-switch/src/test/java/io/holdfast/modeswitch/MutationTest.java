@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
@@ -27,6 +28,13 @@ class MutationTest {
             Set.of(
                     "I1", "I2", "I3", "I4", "I5", "I6", "I7", "I8", "I13", "I14", "L1", "L2", "R1",
                     "R2", "stable");
+
+    /** Rules that a few seeds in a million miss: the hunt begins at one of these. */
+    private static final Map<Rule, Long> RARE =
+            Map.of(
+                    Rule.COORDINATOR_FOLLOWS, 609_321L,
+                    Rule.FORK_ABOVE_MOVE, 329_596L,
+                    Rule.LOST_MBR_YIELDS, 107_132L);
 
     /** Where each is missed soonest. */
     private static SimProfile profile(Rule rule) {
@@ -63,6 +71,8 @@ class MutationTest {
                     ACK_QUORUM,
                     ACK_OF_OWN_QUORUM,
                     HANDOVER_DRAINED,
+                    COORDINATOR_FOLLOWS,
+                    FORK_ABOVE_MOVE,
                     NEWEST_LINEAGE_FIRST ->
                     P2;
             case STANDS_IN_LINEAGE,
@@ -74,7 +84,10 @@ class MutationTest {
                     FRESH_AGREEMENT ->
                     P3;
             case KNOWN_BEFORE_JOIN -> SimProfile.SITES;
-            case KNOWN_BEFORE_REMOVAL, LEAVING_STAYS_PASSIVE, SITES_NEVER_GO_BACK ->
+            case KNOWN_BEFORE_REMOVAL,
+                    LEAVING_STAYS_PASSIVE,
+                    SITES_NEVER_GO_BACK,
+                    LOST_MBR_YIELDS ->
                     SimProfile.SITES_SMALL;
             case BARRIER_BEFORE_HANDOVER,
                     SELF_FENCE,
@@ -94,7 +107,8 @@ class MutationTest {
 
     /** The seeds it took, and what was broken; empty when it was not missed. */
     private static List<String> hunt(Rule rule, SimProfile profile) {
-        for (long seed = 1; seed <= SEEDS; seed++) {
+        long from = RARE.getOrDefault(rule, 1L);
+        for (long seed = from; seed < from + SEEDS; seed++) {
             try {
                 Simulation.run(seed, profile, Rules.without(rule));
             } catch (SimViolation missed) {

@@ -51,6 +51,10 @@ final class SimChecks {
     private final Set<Epoch> commanded = new HashSet<>();
 
     private final Map<Epoch, Set<String>> granted = new HashMap<>();
+
+    /** When a quorum of an epoch's site had promised it. */
+    private final Map<Epoch, Long> sealedAt = new HashMap<>();
+
     private final Epoch[] promised;
     private final long[][] answeredAt;
     private final @Nullable CatchUp[] catchUps;
@@ -114,6 +118,9 @@ final class SimChecks {
                     "I13: promise of " + m.id + " fell from " + before + " to " + now);
         }
         promised[m.index] = now;
+        if (promisesOf(now.site(), now) >= m.config.ownQuorum()) {
+            sealedAt.putIfAbsent(now, world.now);
+        }
     }
 
     /** Its storage, and the promise in it, is gone. */
@@ -141,6 +148,14 @@ final class SimChecks {
                 || granted.getOrDefault(epoch, Set.of()).contains(o.id);
     }
 
+    private int promisesOf(Site site, Epoch epoch) {
+        int count = 0;
+        for (SimMember o : world.members) {
+            count += o.site() == site && promised(o, epoch) ? 1 : 0;
+        }
+        return count;
+    }
+
     // ---- I1, I2, I7, seal: a site becomes active
 
     void seeded(SimLog log, Epoch epoch) {
@@ -166,10 +181,7 @@ final class SimChecks {
         activations.add(new Activation(epoch, world.now, entries, parent));
         world.counts.promotions++;
         if (m.state.lineage().equals(epoch)) {
-            int durable = 0;
-            for (SimMember o : world.members) {
-                durable += o.site() == site && promised(o, epoch) ? 1 : 0;
-            }
+            int durable = promisesOf(site, epoch);
             if (durable < m.config.ownQuorum()) {
                 throw new SimViolation(
                         "seal: " + epoch + " active with the durable promise of " + durable);
@@ -227,6 +239,7 @@ final class SimChecks {
     void acknowledged(SimMember m, Entry entry, boolean isProtected) {
         Epoch epoch = m.state.epoch();
         boolean first = !entry.acked();
+        entry.ackedInGroup |= m.log != null && m.log.group == entry.group;
         if (isProtected) {
             entry.ackedProtected = true;
             world.counts.protectedAcks++;
@@ -450,7 +463,7 @@ final class SimChecks {
             boolean higher = other.epoch().compareTo(m.state.epoch()) > 0;
             // A forced lineage without the witness is one that Raft's majority cannot know (P3).
             boolean unknowable = byRaft && forced.contains(other.epoch());
-            if (higher && !unknowable && other.at() < (byRaft ? world.now : oldest)) {
+            if (higher && !unknowable && knowableAt(other, m) < (byRaft ? world.now : oldest)) {
                 throw new SimViolation(
                         "I6: "
                                 + m.id
@@ -461,6 +474,17 @@ final class SimChecks {
                                 + " was active");
             }
         }
+    }
+
+    /**
+     * A takeover (P3) is active before its site has promised it. A member that an operator has forced out of that
+     * lineage asks for promises, and can know only once a quorum has made them.
+     */
+    private long knowableAt(Activation other, SimMember m) {
+        boolean forcedOut = !m.state.group().stretched() && forced.contains(m.state.lineage());
+        return forcedOut && !world.isLineage(other.epoch())
+                ? Math.max(other.at(), sealedAt.getOrDefault(other.epoch(), Long.MAX_VALUE))
+                : other.at();
     }
 
     // ---- I4, I6: who commands
@@ -588,7 +612,7 @@ final class SimChecks {
     /** Why nobody is active before an operator says who shall be; empty when some site must be by itself. */
     String operatorIsNeeded() {
         for (SimMember m : world.members) {
-            if (!SimSites.lists(world.members[0], m) && (!m.enrolled || m.config.leaves())) {
+            if (!isListedAtLocal(m) && (!m.enrolled || m.config.leaves())) {
                 continue;
             }
             if (!m.enrolled && m.site() == Site.DR) {
@@ -615,6 +639,17 @@ final class SimChecks {
             }
         }
         return "";
+    }
+
+    /** By the newest MBR there: a member that was away may have an older one. */
+    private boolean isListedAtLocal(SimMember m) {
+        SimMember newest = world.members[0];
+        for (SimMember o : world.members) {
+            if (o.site() == Site.LOCAL && o.config.revision() > newest.config.revision()) {
+                newest = o;
+            }
+        }
+        return SimSites.lists(newest, m);
     }
 
     /** A stretched lineage that so many have left, for a fork, that Raft cannot go on. */

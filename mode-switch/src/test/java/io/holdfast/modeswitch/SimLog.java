@@ -49,6 +49,9 @@ final class SimLog {
         boolean ackedProtected;
         boolean ackedUnprotected;
 
+        /** Acknowledged by a leader of its own group, and not only by one of a fork that was seeded with it. */
+        boolean ackedInGroup;
+
         /** Archived for the report when a member left the lineage that has it. */
         boolean reported;
 

@@ -275,21 +275,19 @@ final class SimOperator {
             return;
         }
         String named = peers.get(world.random(peers.size()));
-        world.step(m, switchover(m, standsBy(named) ? named : anyOf(peers)));
+        if (!standsBy(named, m)) {
+            named = peers.stream().filter(id -> standsBy(id, m)).findFirst().orElse("nobody");
+        }
+        world.step(m, switchover(m, named));
     }
 
     /** A node names only one that answers, and stands by. */
-    private boolean standsBy(String id) {
-        for (SimMember o : world.members) {
-            if (o.id.equals(id)) {
-                return o.running() && o.state.role() == SiteRole.STANDBY;
-            }
-        }
-        return false;
-    }
-
-    private String anyOf(List<String> peers) {
-        return peers.stream().filter(this::standsBy).findFirst().orElse("nobody");
+    private boolean standsBy(String id, SimMember mover) {
+        SimMember o = world.member(id);
+        SimMember judge = world.rules.has(Rule.COORDINATOR_FOLLOWS) ? mover : o;
+        return o.running()
+                && new SiteEvent.Sight(id, o.state.role(), o.state.epoch())
+                        .standsByIn(judge.state.epoch());
     }
 
     private SiteEvent switchover(SimMember m, String coordinator) {

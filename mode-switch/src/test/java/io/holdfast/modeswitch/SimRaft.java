@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimRaft {
     private static final long ELECTION_MILLIS = 150;
+    private static final long PASSIVE_ELECTION_MILLIS = 1_500;
 
     /** Later than the lease ends: what stops a leader that is cut off is its lease. */
     private static final long STEP_DOWN_MILLIS = 600;
@@ -70,14 +71,13 @@ final class SimRaft {
                     && world.now - m.heardLeaderAt > ELECTION_MILLIS
                     && votes(m, log.group)
                     && log.whole()
-                    && (log.group.stretched || log.group.home == m.site() || m.config.leaves())) {
+                    && stands(m, log.group)) {
                 elect(m, log);
             }
             return;
         }
         advance(m);
-        if (m.config.leaves()
-                && !log.group.stretched) { // its log was the longest, and nobody can force its site
+        if (!log.group.stretched && log.group.home != m.site()) { // its log was the longest
             transfer(m, log.group.home);
         }
         if (!m.leads) {
@@ -108,6 +108,17 @@ final class SimRaft {
                 }
             }
         }
+    }
+
+    /**
+     * Whether a voter asks for votes. One of the passive site has a low priority in Ratis: it leads only where nobody
+     * else can, and hands the lead on.
+     */
+    private boolean stands(SimMember m, SimGroup group) {
+        return group.stretched
+                || group.home == m.site()
+                || m.config.leaves()
+                || (world.calm && world.now - m.heardLeaderAt > PASSIVE_ELECTION_MILLIS);
     }
 
     /** The latest moment, on the leader's clock, since which a majority has answered. */
@@ -320,7 +331,7 @@ final class SimRaft {
             if (at < log.length && log.entries[at] != entry) {
                 for (int i = at; i < log.length; i++) {
                     // A late message of an older leader may do so where the entry was not needed.
-                    if (log.entries[i].acked()
+                    if (log.entries[i].ackedInGroup
                             && log.entries[i].group == log.group
                             && a.term() == log.group.terms) {
                         throw new SimViolation(

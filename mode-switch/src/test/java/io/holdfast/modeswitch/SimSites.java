@@ -109,13 +109,11 @@ final class SimSites {
         }
         int order = epoch.compareTo(m.configEpoch);
         boolean older = order < 0 || (order == 0 && sites.revision() < m.config.revision());
-        if (older
-                && world.rules.has(Rule.SITES_NEVER_GO_BACK)
-                && !SiteChanges.hasLost(
-                        m.configEpoch,
-                        epoch,
-                        sites.revision() > m.config.revision(),
-                        m.diskPromise)) {
+        boolean isNewer = sites.revision() > m.config.revision();
+        boolean yields =
+                world.rules.has(Rule.LOST_MBR_YIELDS)
+                        && SiteChanges.hasLost(m.configEpoch, epoch, isNewer, m.diskPromise);
+        if (older && world.rules.has(Rule.SITES_NEVER_GO_BACK) && !yields) {
             return;
         }
         m.configEpoch = epoch;

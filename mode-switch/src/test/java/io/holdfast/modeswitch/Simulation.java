@@ -698,6 +698,10 @@ final class Simulation {
         return group;
     }
 
+    boolean isLineage(Epoch epoch) {
+        return groups.containsKey(epoch);
+    }
+
     void planned(Epoch epoch, Epoch parent) {
         planned.put(epoch, parent);
     }

@@ -8,6 +8,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -103,6 +104,19 @@ class SimulationTest {
     @ValueSource(longs = {107_132, 403_235, 480_693})
     void anMbrOfAnEpochThatHasLostIsReplaced(long seed) {
         assertThat(Simulation.run(seed, SimProfile.SITES_SMALL, Rules.ALL).seeds).isEqualTo(1);
+    }
+
+    @ParameterizedTest(name = "{2}")
+    @CsvSource({
+        "P2, 329596, the mover is down while its site promotes itself again",
+        "P2, 609321, a member of the target stands by in an old epoch",
+        "P2, 890491, only the passive site has the entry that takes a move back",
+        "SITES, 318020, the first member has not heard that DR is listed",
+        "SITES, 557362, a fork is confirmed by members that have not applied their takeover",
+        "SITES, 758726, the old lineage truncates what only its fork has acknowledged"
+    })
+    void whatAMillionSeedsHaveFoundHolds(SimProfile profile, long seed, String what) {
+        assertThat(Simulation.run(seed, profile, Rules.ALL).seeds).as(what).isEqualTo(1);
     }
 
     /** Both came back from a failed fork to the lineage that had gone on, and were promoted again. */

@@ -356,6 +356,22 @@ class SiteMachineTest {
     }
 
     @Test
+    void t5GoesAboveAMoveThatAnAbsentMemberMayHavePromised() {
+        SiteConfig three = SiteConfig.of(Site.LOCAL, "l1", DR.peerMembers(), DR.ownMembers());
+        SiteEvent force = new SiteEvent.OperatorFailover(true, List.of());
+        assertThat(new Driver(three).booted(SiteRole.ACTIVE, E1, E1).on(force).state.promise())
+                .isEqualTo(E3);
+        assertThat(
+                        new Driver(SMALL_LOCAL)
+                                .booted(SiteRole.ACTIVE, E1, E1)
+                                .on(force)
+                                .state
+                                .promise())
+                .as("the only member knows of every move")
+                .isEqualTo(Epoch.parse("2.local"));
+    }
+
+    @Test
     void t8aAbortsBeforeTheBarrier() {
         Driver local =
                 synced().on(new SiteEvent.OperatorSwitchover("d1", true, Set.of()))

@@ -20,6 +20,7 @@ import io.holdfast.node.record.RecordView;
 import io.holdfast.node.view.SiteReturn;
 import io.holdfast.node.view.Views;
 import io.holdfast.replication.raft.Written;
+import io.holdfast.replication.site.SiteDescription;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.standard.Epoch;
@@ -503,6 +504,13 @@ public final class SiteOperations {
 
     // ---------------------------------------------------------------- switchover
 
+    private boolean standsBy(SiteDescription peer) {
+        return peer.epoch()
+                .map(in -> new SiteEvent.Sight(peer.node(), SiteRole.valueOf(peer.state()), in))
+                .filter(sight -> sight.standsByIn(controller().state().epoch()))
+                .isPresent();
+    }
+
     SwitchoverView switchover(Requests.Switchover request) {
         Site target;
         try {
@@ -529,10 +537,7 @@ public final class SiteOperations {
             String coordinator =
                     watch.of(target).stream()
                             .filter(PeerWatch.Seen::reachable)
-                            .filter(p ->
-                                    p.description()
-                                            .filter(d -> d.state().equals("STANDBY"))
-                                            .isPresent())
+                            .filter(p -> p.description().filter(this::standsBy).isPresent())
                             .map(p -> p.node().id())
                             .findFirst()
                             .orElse("nobody at site " + target.word());
