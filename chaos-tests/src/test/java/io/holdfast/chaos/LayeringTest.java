@@ -622,6 +622,21 @@ class LayeringTest {
     }
 
     @Test
+    void noStrangersKeyIsParsedUnseen() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage(in("chunk"))
+                .and()
+                .doNotHaveSimpleName("Der")
+                .should()
+                .dependOnClassesThat()
+                .haveSimpleName("X509EncodedKeySpec")
+                .because(
+                        "the JDK can parse one for ever; the chunk store reads only bare points and sealed keys")
+                .check(product);
+    }
+
+    @Test
     void aLongClassSaysWhyItIsOne() throws IOException {
         List<Path> sources = new ArrayList<>();
         try (Stream<Path> modules = Files.list(Path.of(".."))) {

@@ -1,5 +1,6 @@
 package io.holdfast.node.init;
 
+import io.holdfast.agent.pki.Der;
 import io.holdfast.agent.pki.Pem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -10,10 +11,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
-import java.security.spec.X509EncodedKeySpec;
 import java.util.Base64;
 import java.util.List;
 import java.util.stream.Stream;
@@ -127,7 +126,7 @@ public final class ClusterFiles {
             byte[] der =
                     Base64.getMimeDecoder()
                             .decode(text.substring(BEGIN.length(), text.length() - END.length()));
-            return KeyFactory.getInstance("EC").generatePublic(new X509EncodedKeySpec(der));
+            return Der.publicKey("EC", der);
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(file + " is not an EC public key in PEM: " + e.getMessage(), e);
         }
@@ -139,8 +138,7 @@ public final class ClusterFiles {
         String body = text.replaceAll("-----[A-Z ]+-----", "").replaceAll("\\s", "");
         for (String algorithm : List.of("Ed25519", "EC")) {
             try {
-                return KeyFactory.getInstance(algorithm)
-                        .generatePublic(new X509EncodedKeySpec(Base64.getDecoder().decode(body)));
+                return Der.publicKey(algorithm, Base64.getDecoder().decode(body));
             } catch (GeneralSecurityException | IllegalArgumentException e) {
                 // It may be of the next kind.
             }

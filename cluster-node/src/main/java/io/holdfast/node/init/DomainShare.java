@@ -1,6 +1,7 @@
 package io.holdfast.node.init;
 
 import io.holdfast.agent.DurableFile;
+import io.holdfast.agent.pki.Der;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
@@ -10,10 +11,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.PublicKey;
 import java.security.SecureRandom;
-import java.security.spec.X509EncodedKeySpec;
 import java.util.Base64;
 import java.util.Optional;
 import java.util.UUID;
@@ -55,11 +54,8 @@ public final class DomainShare {
                     new DomainShare(
                             domain,
                             Base64.getDecoder().decode(root.string("secret")),
-                            KeyFactory.getInstance("EC")
-                                    .generatePublic(
-                                            new X509EncodedKeySpec(
-                                                    Base64.getDecoder()
-                                                            .decode(root.string("recoveryKey"))))));
+                            Der.publicKey(
+                                    "EC", Base64.getDecoder().decode(root.string("recoveryKey")))));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new FormatException("share of a dedup domain", "(hidden)", 0, "what init wrote");
         }

@@ -1,12 +1,11 @@
 package io.holdfast.node.init;
 
+import io.holdfast.agent.pki.Der;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.PublicKey;
-import java.security.spec.X509EncodedKeySpec;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Base64;
@@ -43,11 +42,8 @@ public record RecordedKey(Instant since, PublicKey key) {
             return Optional.of(
                     new RecordedKey(
                             Instant.parse(text.substring(0, Math.max(0, blank))),
-                            KeyFactory.getInstance("EC")
-                                    .generatePublic(
-                                            new X509EncodedKeySpec(
-                                                    Base64.getDecoder()
-                                                            .decode(text.substring(blank + 1))))));
+                            Der.publicKey(
+                                    "EC", Base64.getDecoder().decode(text.substring(blank + 1)))));
         } catch (GeneralSecurityException | DateTimeException | IllegalArgumentException e) {
             throw new FormatException(
                     field(site) + " of client " + client.name(),

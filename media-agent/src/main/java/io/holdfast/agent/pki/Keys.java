@@ -14,7 +14,6 @@ import java.security.spec.ECFieldFp;
 import java.security.spec.ECGenParameterSpec;
 import java.security.spec.EllipticCurve;
 import java.security.spec.PKCS8EncodedKeySpec;
-import java.security.spec.X509EncodedKeySpec;
 import java.util.Base64;
 
 /** Keys of EC P-256, and how they are written in one word. Needs the JDK alone. */
@@ -44,10 +43,7 @@ public final class Keys {
     public static PublicKey publicKey(String text) {
         PublicKey key;
         try {
-            key =
-                    KeyFactory.getInstance("EC")
-                            .generatePublic(
-                                    new X509EncodedKeySpec(Base64.getDecoder().decode(text)));
+            key = Der.publicKey("EC", Base64.getDecoder().decode(text));
         } catch (GeneralSecurityException | RuntimeException e) {
             throw refused("public key");
         }

@@ -1,16 +1,15 @@
 package io.holdfast.agent.push;
 
 import io.holdfast.agent.join.Token;
+import io.holdfast.agent.pki.Der;
 import io.holdfast.agent.pki.Keys;
 import io.holdfast.standard.FormatException;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
-import java.security.spec.X509EncodedKeySpec;
 import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -53,8 +52,7 @@ public final class VendorKeys {
     /** Reads base64 of X.509. @throws FormatException when it is no key of a vendor */
     static PublicKey key(String base64) {
         try {
-            return KeyFactory.getInstance(ALGORITHM)
-                    .generatePublic(new X509EncodedKeySpec(Base64.getDecoder().decode(base64)));
+            return Der.publicKey(ALGORITHM, Base64.getDecoder().decode(base64));
         } catch (GeneralSecurityException | RuntimeException e) {
             throw new FormatException("vendor's key", "(hidden)", 0, "a public key of Ed25519");
         }

@@ -3,6 +3,7 @@ package io.holdfast.agent.tls;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.pki.Credentials;
 import io.holdfast.agent.pki.Pem;
+import io.holdfast.agent.pki.ScreenedCertificates;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -45,6 +46,11 @@ public final class TlsMaterial {
 
     /** For how long a client resumes a session. */
     static final int RESUME_SECONDS = 5;
+
+    static {
+        // No process hears from a peer before it has its own keys.
+        ScreenedCertificates.install();
+    }
 
     private final X509Certificate root;
     private final PrivateKey key;

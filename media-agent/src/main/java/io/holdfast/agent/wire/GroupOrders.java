@@ -1,6 +1,7 @@
 package io.holdfast.agent.wire;
 
 import com.google.protobuf.ByteString;
+import io.holdfast.agent.pki.Der;
 import io.holdfast.agent.pki.Keys;
 import io.holdfast.agent.proto.v1.GroupOrder;
 import io.holdfast.agent.proto.v1.GroupOrderBody;
@@ -15,12 +16,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
-import java.security.spec.X509EncodedKeySpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -228,9 +227,7 @@ public final class GroupOrders {
             return new Terms(
                     Wire.uuid(body.getJob(), "job id"),
                     Instant.EPOCH.plus(body.getEndMicros(), ChronoUnit.MICROS),
-                    KeyFactory.getInstance("EC")
-                            .generatePublic(
-                                    new X509EncodedKeySpec(body.getEphemeral().toByteArray())),
+                    Der.publicKey("EC", body.getEphemeral().toByteArray()),
                     body.getReferencesList(),
                     rules);
         } catch (IOException | GeneralSecurityException e) {

@@ -2,6 +2,7 @@ package io.holdfast.agent.wire;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.holdfast.agent.pki.Der;
 import io.holdfast.agent.proto.v1.Grant;
 import io.holdfast.agent.proto.v1.LendOrder;
 import io.holdfast.agent.proto.v1.Permit;
@@ -17,9 +18,7 @@ import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Resource;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.PublicKey;
-import java.security.spec.X509EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
@@ -119,9 +118,7 @@ public final class Permits {
             }
             List<PublicKey> readers = new ArrayList<>();
             for (ByteString key : named) {
-                readers.add(
-                        KeyFactory.getInstance("EC")
-                                .generatePublic(new X509EncodedKeySpec(key.toByteArray())));
+                readers.add(Der.publicKey("EC", key.toByteArray()));
             }
             return Grants.make(piece, piece.open(keys), readers, own);
         } catch (GeneralSecurityException | WrongKey e) {
