@@ -25,7 +25,7 @@ final class SentFile {
 
     private final Path file;
     private final Sessions sessions;
-    private int savedHash = "".hashCode();
+    private String saved = "";
     private boolean fails;
 
     SentFile(Path file, Sessions sessions) {
@@ -64,12 +64,12 @@ final class SentFile {
     /** Writes only where something has changed. */
     synchronized void save() {
         String text = lines(CLIENT, sessions.shares.saved()) + lines(JOB, sessions.saved());
-        if (text.hashCode() == savedHash) {
+        if (text.equals(saved)) {
             return;
         }
         try {
             DurableFile.write(file, text.getBytes(StandardCharsets.UTF_8));
-            savedHash = text.hashCode();
+            saved = text;
             fails = false;
         } catch (IOException e) {
             if (!fails) {
