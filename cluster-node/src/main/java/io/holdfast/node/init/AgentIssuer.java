@@ -24,6 +24,9 @@ import java.util.List;
  * Whoever steals it can certify agents alone, until {@code node revoke}. Thread-safe.
  */
 public final class AgentIssuer {
+    /** The id of the agent with which a renewed issuer is tried. Its key never leaves the process. */
+    public static final String PROBE = "probe";
+
     private final Path folder;
     private final Duration life;
     private final InstantSource clock;
@@ -104,7 +107,7 @@ public final class AgentIssuer {
             throws CertificateException, IOException {
         CertificateAuthority next = authority.renewed(chain);
         judge.judge(
-                next.enrol(PeerIdentity.AGENT, "probe", Duration.ofMinutes(1), List.of()).chain());
+                next.enrol(PeerIdentity.AGENT, PROBE, Duration.ofMinutes(1), List.of()).chain());
         Pem.writeCertificates(folder.resolve("cert.pem"), chain);
         authority = CertificateAuthority.load(folder, clock, random);
     }

@@ -255,7 +255,7 @@ public final class Certificates implements AutoCloseable {
             // A node that changes its lineage has no record for a moment.
             return !state.isSeeded() || state.resource(UUID.fromString(id)).isPresent();
         } catch (IllegalArgumentException e) {
-            return true; // never a client's: a renewed issuer is tried with such a one
+            return id.equals(AgentIssuer.PROBE);
         }
     }
 
