@@ -65,7 +65,8 @@ public enum Kind {
                     "lock",
                     "DURATION",
                     "How long nobody can end a piece that is made from now on: P30D. It can never be made"
-                            + " shorter, and each store keeps it by its own clock."),
+                            + " shorter, and each store keeps it by its own clock. It also keeps what a"
+                            + " stolen client sends: set a quota, too."),
             Field.optional(
                     "rpo",
                     "TIME",
