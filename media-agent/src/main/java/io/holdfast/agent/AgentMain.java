@@ -228,6 +228,7 @@ public final class AgentMain {
                                     config.workers()));
             GrpcServerHost host =
                     GrpcServerHost.builder(tls)
+                            .alarms(alarms)
                             .listen(
                                     new InetSocketAddress(
                                             Listening.host(config.listen().host()),

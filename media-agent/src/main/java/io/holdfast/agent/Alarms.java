@@ -24,7 +24,7 @@ public interface Alarms {
     /** An agent keeps a storage at work far beyond what it backs up or restores. */
     String BUSY = "busy";
 
-    /** A request to the REST API that is not for whoever sends it. */
+    /** A request, by REST or gRPC, that is not for whoever sends it. */
     String REQUEST = "request";
 
     /** An outcome that is not what the storage has. */

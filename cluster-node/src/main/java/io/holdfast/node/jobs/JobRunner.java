@@ -85,6 +85,9 @@ public final class JobRunner implements AutoCloseable {
     private volatile Preparation preparation = (_, _) -> {};
     private volatile boolean working;
 
+    /** How long an agent may answer with a higher epoch that no node tells of. A test sets less. */
+    volatile Duration overtakenAfter = AGENT_LOST_AFTER;
+
     /** What is done with a job's agent before it is given the order. */
     public interface Preparation {
         /**
@@ -364,7 +367,7 @@ public final class JobRunner implements AutoCloseable {
                 return;
             } catch (Overtaken e) {
                 // Which epoch it is, only nodes say, and they are asked all the time.
-                if (System.nanoTime() - follower.silentSince > AGENT_LOST_AFTER.toNanos()) {
+                if (System.nanoTime() - follower.silentSince > overtakenAfter.toNanos()) {
                     refuseOvertaken(record.get(), e);
                     return;
                 }

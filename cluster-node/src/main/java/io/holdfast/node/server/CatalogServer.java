@@ -145,6 +145,7 @@ final class CatalogServer implements AutoCloseable {
         open.onBroken(why -> fatal.accept("The catalog must be opened again: " + why));
         host =
                 GrpcServerHost.builder(tls)
+                        .alarms(alarms)
                         .listen(new InetSocketAddress(Listening.host(config.listen().host()), port))
                         .service(
                                 new CatalogService(

@@ -157,6 +157,7 @@ final class DataServers {
                                 alarms));
         own(
                 GrpcServerHost.builder(tls)
+                        .alarms(alarms)
                         .listen(address(config.listen().storage().orElseThrow()))
                         .service(service, StorageService.ROLES)
                         .service(collector, CollectorService.ROLES)

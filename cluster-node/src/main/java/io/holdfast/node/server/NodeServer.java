@@ -134,6 +134,7 @@ final class NodeServer implements AutoCloseable {
     private final NodeConfig config;
     private int exitCode;
     private @Nullable RevocationList revocations;
+    private Supplier<List<AlarmKeeper.Alarm>> raised = List::of;
 
     private NodeServer(NodeConfig config) {
         this.config = config;
@@ -198,6 +199,7 @@ final class NodeServer implements AutoCloseable {
                                     ? subject
                                     : RecordView.in(known.state()).subject(subject);
                         });
+        raised = alarms::alarms;
         MbrFile mbrFile = own(MbrFile.open(config.mbr(), config.identity(), cluster));
         Peers peers = own(new Peers(tls, guard::max, mbrFile::current, alarms, clock));
         ChannelCache siteChannels = own(new ChannelCache(tls, alarms));
@@ -539,6 +541,7 @@ final class NodeServer implements AutoCloseable {
         events.to(group);
         own(
                 GrpcServerHost.builder(tls)
+                        .alarms(alarms)
                         .listen(address(config.listen().site()))
                         .service(
                                 new SiteService(handler, incarnation, alarms),
@@ -608,6 +611,11 @@ final class NodeServer implements AutoCloseable {
         return raft.leader(lineage)
                 .filter(id -> !id.equals(config.node()))
                 .flatMap(mbrFile.current()::node);
+    }
+
+    /** What this node has raised. */
+    List<AlarmKeeper.Alarm> alarms() {
+        return raised.get();
     }
 
     private static NodeStatus status(

@@ -86,6 +86,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -732,6 +733,9 @@ class JobRunnerTest {
         eventually("it is asked again", () -> ordered.get() >= 3);
         assertThat(higher).isEmpty();
         assertThat(job(log).state()).isEqualTo(JobState.OPEN);
+        Objects.requireNonNull(leader).overtakenAfter = Duration.ZERO;
+        assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
+        assertAlarm("client crit", Alarms.FOREIGN_EPOCH);
     }
 
     /** Else some months of hourly reports leave no node the memory for a snapshot. */

@@ -114,7 +114,14 @@ class RolesTest {
             Set<Outcome> outcomes = EnumSet.noneOf(Outcome.class);
             ServedCluster.Call own = withTicket(cluster, column, request);
             for (Endpoint server : cluster.servers()) {
-                outcomes.add(call(cluster, server, column, own));
+                long before = cluster.alarmsOfClients();
+                Outcome outcome = call(cluster, server, column, own);
+                outcomes.add(outcome);
+                if (column.equals(PeerIdentity.AGENT) && !server.equals(ServedCluster.AGENT)) {
+                    assertThat(cluster.alarmsOfClients() - before)
+                            .as("alarms for %s", request.method().getFullMethodName())
+                            .isEqualTo(outcome == Outcome.REFUSED ? 1 : 0);
+                }
             }
             outcomes.remove(Outcome.NOT_SERVED);
             assertThat(outcomes)

@@ -13,6 +13,8 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.holdfast.agent.AgentConfig;
 import io.holdfast.agent.AgentKeys;
 import io.holdfast.agent.AgentMain;
+import io.holdfast.agent.AlarmKeeper;
+import io.holdfast.agent.Alarms;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.pki.Credentials;
 import io.holdfast.agent.proto.v1.EpochNamespace;
@@ -58,7 +60,7 @@ public final class ServedCluster implements AutoCloseable {
     static final String HOST = "127.77.4.1";
     static final String DEVICE = "127.77.4.45";
     static final int STORAGE = 6543;
-    private static final Endpoint AGENT = Endpoint.of("127.77.4.22", 3456);
+    static final Endpoint AGENT = Endpoint.of("127.77.4.22", 3456);
 
     /** Who certifies. */
     public final TestPki pki;
@@ -137,6 +139,14 @@ public final class ServedCluster implements AutoCloseable {
                 config.listen().at(config.listen().site()),
                 config.listen().at(config.listen().storage().orElseThrow()),
                 config.listen().at(config.listen().catalog().orElseThrow()));
+    }
+
+    /** How often the node has named a client for a call that was not for it. */
+    long alarmsOfClients() {
+        return node.alarms().stream()
+                .filter(a -> a.subject().startsWith("client ") && a.kind().equals(Alarms.REQUEST))
+                .mapToLong(AlarmKeeper.Alarm::count)
+                .sum();
     }
 
     /** Where the node's Raft listens. */

@@ -2,6 +2,7 @@ package io.holdfast.agent.storage;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.Alarms;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.TicketBody;
@@ -249,6 +250,7 @@ final class Sessions {
     private final LongSupplier nanoClock;
     private final Opening opening;
     private final Consumer<UUID> release;
+    private final Alarms alarms;
 
     final Shares shares;
 
@@ -283,7 +285,9 @@ final class Sessions {
             long idleNanos,
             LongSupplier nanoClock,
             Opening opening,
-            Consumer<UUID> release) {
+            Consumer<UUID> release,
+            Alarms alarms) {
+        this.alarms = alarms;
         this.slots = slots;
         this.idleNanos = idleNanos;
         this.nanoClock = nanoClock;
@@ -326,6 +330,7 @@ final class Sessions {
             slots.take(peer);
         } catch (StatusRuntimeException full) {
             expire();
+            tellOfHoarding(peer, spent);
             slots.take(peer);
         }
         Session session;
@@ -348,6 +353,17 @@ final class Sessions {
         open.put(session.id, session);
         spent.opened++;
         return session;
+    }
+
+    /** An honest agent has one session for a job, and leaves one behind when it is cut off. */
+    private void tellOfHoarding(PeerIdentity peer, Spent job) {
+        long held = open.values().stream().filter(session -> session.spent == job).count();
+        if (held >= slots.each()) {
+            alarms.raise(
+                    peer.uri(),
+                    Alarms.TICKET,
+                    "Job " + job.job + " keeps " + held + " sessions open, and asks for more");
+        }
     }
 
     private AnswerTimes times(PeerIdentity peer) {

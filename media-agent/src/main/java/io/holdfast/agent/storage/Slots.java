@@ -28,6 +28,11 @@ final class Slots {
         this.each = each;
     }
 
+    /** The part of one client. */
+    int each() {
+        return each;
+    }
+
     /** Takes one. @throws io.grpc.StatusRuntimeException UNAVAILABLE when there is none for this peer */
     synchronized void take(PeerIdentity peer) {
         int own = taken.getOrDefault(peer, 0);

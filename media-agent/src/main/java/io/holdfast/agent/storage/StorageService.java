@@ -209,7 +209,8 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         limits.sessionIdle().toNanos(),
                         nanoClock,
                         this::begin,
-                        store::release);
+                        store::release,
+                        alarms);
         this.commits =
                 new Commits(
                         tls.identity().id(), store::pooling, check, sessions, alarms, nanoClock);

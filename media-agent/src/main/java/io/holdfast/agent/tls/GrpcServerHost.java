@@ -2,8 +2,11 @@ package io.holdfast.agent.tls;
 
 import io.grpc.BindableService;
 import io.grpc.Server;
+import io.holdfast.agent.AlarmKeeper;
+import io.holdfast.agent.Alarms;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,9 +37,16 @@ public final class GrpcServerHost implements AutoCloseable {
         private final TlsMaterial tls;
         private final List<InetSocketAddress> addresses = new ArrayList<>();
         private final Map<BindableService, Set<String>> services = new LinkedHashMap<>();
+        private Alarms alarms = new AlarmKeeper(InstantSource.system());
 
         private Builder(TlsMaterial tls) {
             this.tls = tls;
+        }
+
+        /** Who is told of agents that call what is not for them; unless said, the log alone. */
+        public Builder alarms(Alarms told) {
+            alarms = told;
+            return this;
         }
 
         /** Listens here; port 0 takes a free one. */
@@ -61,7 +71,7 @@ public final class GrpcServerHost implements AutoCloseable {
             if (addresses.isEmpty()) {
                 throw new IllegalStateException("A server needs an address to listen at");
             }
-            Server server = GrpcTls.server(addresses, tls, services);
+            Server server = GrpcTls.server(addresses, tls, services, alarms);
             try {
                 server.start();
             } catch (IOException e) {

@@ -116,21 +116,12 @@ public final class GrpcTls {
 
     private GrpcTls() {}
 
-    /**
-     * A server, not started, for peers of the same cluster in any role but {@code rehearsal}. Handlers
-     * run on virtual threads and may block. See {@link GrpcServerHost} for roles by service.
-     */
-    public static Server server(
-            InetSocketAddress address, TlsMaterial tls, List<BindableService> services) {
-        Map<BindableService, Set<String>> roles = new HashMap<>();
-        services.forEach(service -> roles.put(service, ANY_ROLE));
-        return server(List.of(address), tls, roles);
-    }
-
+    /** A server, not started: each service for its roles. Handlers run on virtual threads and may block. */
     static Server server(
             List<InetSocketAddress> addresses,
             TlsMaterial tls,
-            Map<BindableService, Set<String>> services) {
+            Map<BindableService, Set<String>> services,
+            Alarms alarms) {
         SslContextBuilder ssl =
                 SslContextBuilder.forServer(tls.keyManager())
                         .trustManager(tls.clusterTrustManager(GrpcTls::unknownAuthority))
@@ -202,7 +193,7 @@ public final class GrpcTls {
                         expected));
         definitions.forEach((definition, expected) ->
                 roles.put(definition.getServiceDescriptor().getName(), expected));
-        PeerInterceptor interceptor = new PeerInterceptor(tls, roles);
+        PeerInterceptor interceptor = new PeerInterceptor(tls, roles, alarms);
         definitions
                 .keySet()
                 .forEach(definition ->

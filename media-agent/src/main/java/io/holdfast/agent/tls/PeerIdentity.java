@@ -149,11 +149,10 @@ public record PeerIdentity(UUID cluster, String role, String id) {
     public static PeerIdentity currentIn(Set<String> roles, String what) {
         PeerIdentity peer = current();
         if (!roles.contains(peer.role())) {
-            throw Errors.status(
-                    ErrorDetail.Code.UNAUTHORIZED,
+            throw PeerInterceptor.forbidden(
+                    peer,
                     "Refused " + peer.role() + " " + peer.id() + ": " + what + " is for " + roles,
-                    "Use a certificate of a fitting role",
-                    null);
+                    PeerInterceptor.ALARMS.get());
         }
         return peer;
     }

@@ -13,6 +13,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.Alarms;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.wire.Errors;
 import java.net.SocketAddress;
@@ -45,10 +46,15 @@ final class PeerInterceptor implements ServerInterceptor {
     private static final Attributes.Key<Judged> JUDGED =
             Attributes.Key.create("holdfast-judged-peer");
 
+    /** In a handler: those of its server. */
+    static final Context.Key<Alarms> ALARMS =
+            Context.keyWithDefault("holdfast-alarms", (_, _, _) -> {});
+
     static final int AGENT_CALLS = 32;
 
     private final TlsMaterial tls;
     private final Map<String, Set<String>> rolesOfService;
+    private final Alarms alarms;
 
     /** Open calls of each agent. */
     private final Map<PeerIdentity, Integer> calls = new ConcurrentHashMap<>();
@@ -56,7 +62,8 @@ final class PeerInterceptor implements ServerInterceptor {
     private final Set<Watched<?, ?>> ofAgents = ConcurrentHashMap.newKeySet();
     private volatile long looked;
 
-    PeerInterceptor(TlsMaterial tls, Map<String, Set<String>> rolesOfService) {
+    PeerInterceptor(TlsMaterial tls, Map<String, Set<String>> rolesOfService, Alarms alarms) {
+        this.alarms = alarms;
         this.tls = tls;
         this.rolesOfService = Map.copyOf(rolesOfService);
     }
@@ -155,7 +162,9 @@ final class PeerInterceptor implements ServerInterceptor {
         try {
             return watched.listen(
                     Contexts.interceptCall(
-                            Context.current().withValue(PeerIdentity.CURRENT, peer.identity()),
+                            Context.current()
+                                    .withValues(
+                                            PeerIdentity.CURRENT, peer.identity(), ALARMS, alarms),
                             watched,
                             headers,
                             next));
@@ -356,8 +365,10 @@ final class PeerInterceptor implements ServerInterceptor {
                     null);
         }
         if (!roles.contains(peer.role())) {
-            throw unauthorized(
-                    "Refused " + peer + ": service " + service + " is for roles " + roles);
+            throw forbidden(
+                    peer,
+                    "Refused " + peer + ": service " + service + " is for roles " + roles,
+                    alarms);
         }
         if (peer.role().equals(PeerIdentity.OPERATOR) && !verified.rights().isAdministrator()) {
             // Catalogs and storages know no scopes.
@@ -381,6 +392,14 @@ final class PeerInterceptor implements ServerInterceptor {
         }
         begun(peer);
         return verified;
+    }
+
+    /** The refusal of a call that is not for the peer's role. No honest agent makes one. */
+    static StatusRuntimeException forbidden(PeerIdentity peer, String message, Alarms alarms) {
+        if (peer.role().equals(PeerIdentity.AGENT)) {
+            alarms.raise(peer.uri(), Alarms.REQUEST, message);
+        }
+        return unauthorized(message);
     }
 
     private static StatusRuntimeException unauthorized(String message) {

@@ -776,6 +776,7 @@ class StolenAgentTest extends StorageContract {
         assertThat(full)
                 .isInstanceOf(RemoteException.Unavailable.class)
                 .hasMessageContaining("Client evil has 4 open sessions");
+        assertAlarm(Alarms.TICKET);
         StorageClient evil = evil();
         List<StorageClient.PutStream> streams = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
