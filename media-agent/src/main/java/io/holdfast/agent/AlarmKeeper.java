@@ -8,6 +8,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,7 +40,12 @@ public final class AlarmKeeper implements Alarms {
      * @param last when the last time
      * @param message of the last time
      */
-    public record Alarm(String subject, String kind, long count, Instant last, String message) {}
+    public record Alarm(String subject, String kind, long count, Instant last, String message) {
+        private Alarm plus(Alarm other) {
+            Alarm later = other.last.isAfter(last) ? other : this;
+            return new Alarm(subject, kind, count + other.count, later.last, later.message);
+        }
+    }
 
     private record Key(String subject, String kind) {}
 
@@ -106,8 +113,15 @@ public final class AlarmKeeper implements Alarms {
 
     /** What is kept, the newest first. */
     public synchronized List<Alarm> alarms() {
-        return kept.values().stream()
-                .map(k -> k.alarm)
+        return sum(kept.values().stream().map(k -> k.alarm));
+    }
+
+    /** Those of several processes as one: for each subject and kind all times, and the last. The newest first. */
+    public static List<Alarm> sum(Stream<Alarm> alarms) {
+        return alarms
+                .collect(Collectors.toMap(a -> new Key(a.subject(), a.kind()), a -> a, Alarm::plus))
+                .values()
+                .stream()
                 .sorted(
                         Comparator.comparing(Alarm::last)
                                 .reversed()

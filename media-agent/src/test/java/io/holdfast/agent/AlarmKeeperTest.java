@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class AlarmKeeperTest {
@@ -34,6 +35,19 @@ final class AlarmKeeperTest {
                                 1,
                                 NOON.plusSeconds(5),
                                 "another"));
+    }
+
+    @Test
+    void thoseOfSeveralNodesAreSummed() {
+        Instant later = NOON.plusSeconds(5);
+        var here = new AlarmKeeper.Alarm("client evil", Alarms.TICKET, 2, NOON, "here");
+        var there = new AlarmKeeper.Alarm("client evil", Alarms.TICKET, 3, later, "there");
+        var other = new AlarmKeeper.Alarm("client evil", Alarms.REQUEST, 1, NOON, "other");
+
+        assertThat(AlarmKeeper.sum(Stream.of(other, there, here)))
+                .containsExactly(
+                        new AlarmKeeper.Alarm("client evil", Alarms.TICKET, 5, later, "there"),
+                        other);
     }
 
     @Test

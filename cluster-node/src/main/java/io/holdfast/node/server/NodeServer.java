@@ -463,7 +463,6 @@ final class NodeServer implements AutoCloseable {
                         acks,
                         mbrFile::current,
                         attention,
-                        alarms,
                         clock);
         own(status::close);
         status.bind(controller);
@@ -636,7 +635,7 @@ final class NodeServer implements AutoCloseable {
                 controller == null ? 0 : controller.state().config().revision());
     }
 
-    private static MachineReport machine(
+    private MachineReport machine(
             Instant now,
             DiskWatch disks,
             StorageParts storage,
@@ -649,7 +648,8 @@ final class NodeServer implements AutoCloseable {
                 alerts.mute(),
                 storage.folder().flatMap(FolderChunkStore::bucket).map(DataServers::bucket),
                 storage.intake(disks),
-                Doorman.floods());
+                Doorman.floods(),
+                alarms());
     }
 
     @Override

@@ -84,7 +84,7 @@ public final class AlertService implements AutoCloseable {
     private Sight sight(SiteController controller, Attention attention) {
         boolean led = controller.serves();
         ClusterState state = log.state();
-        List<Need> needs = attention.needs();
+        List<Need> needs = attention.needsWithOwnAlarms();
         Set<String> silent = new HashSet<>();
         Map<String, Set<String>> peers = new HashMap<>();
         for (PeerWatch.Seen seen : watch.all()) {

@@ -94,6 +94,25 @@ public final class Attention {
 
     /** What needs somebody now, the most urgent kinds first. */
     List<Need> needs() {
+        return needs(alarms());
+    }
+
+    /** The same for alerts, by which each node tells its own alarms. */
+    List<Need> needsWithOwnAlarms() {
+        return needs(alarms.alarms());
+    }
+
+    /** Of all nodes, as they said last: a thief chooses which one he tries. */
+    List<AlarmKeeper.Alarm> alarms() {
+        return AlarmKeeper.sum(
+                Stream.concat(
+                        alarms.alarms().stream(),
+                        watch.all().stream()
+                                .flatMap(seen -> seen.description().stream())
+                                .flatMap(node -> node.machine().alarms().stream())));
+    }
+
+    private List<Need> needs(List<AlarmKeeper.Alarm> raised) {
         ClusterState state = log.state();
         long now = micros(clock.instant());
         if (controller.state().config().leaves()) {
@@ -114,16 +133,15 @@ public final class Attention {
         facts.addAll(ClientFacts.of(lookup, clock.instant()));
         facts.addAll(GroupNeeds.facts(state, now));
         Supplier<Set<String>> devices = Suppliers.memoize(() -> devices(lookup));
-        alarms.alarms()
-                .forEach(a ->
-                        facts.add(
-                                new Fact.Alarm(
-                                        a.subject(),
-                                        devices.get().contains(a.subject()),
-                                        a.kind(),
-                                        a.count(),
-                                        micros(a.last()),
-                                        lookup.readable(a.message()))));
+        raised.forEach(a ->
+                facts.add(
+                        new Fact.Alarm(
+                                a.subject(),
+                                devices.get().contains(a.subject()),
+                                a.kind(),
+                                a.count(),
+                                micros(a.last()),
+                                lookup.readable(a.message()))));
         return Needs.of(facts, now);
     }
 

@@ -68,7 +68,6 @@ public final class Status {
     private final Acknowledgements acks;
     private final Supplier<Mbr> mbr;
     private final Attention attention;
-    private final AlarmKeeper alarms;
     private final InstantSource clock;
     private final ExecutorService asking = Executors.newVirtualThreadPerTaskExecutor();
     private @Nullable SiteController controller;
@@ -84,7 +83,6 @@ public final class Status {
             Acknowledgements acks,
             Supplier<Mbr> mbr,
             Attention attention,
-            AlarmKeeper alarms,
             InstantSource clock) {
         this.self = self;
         this.site = site;
@@ -96,7 +94,6 @@ public final class Status {
         this.acks = acks;
         this.mbr = mbr;
         this.attention = attention;
-        this.alarms = alarms;
         this.clock = clock;
     }
 
@@ -169,7 +166,7 @@ public final class Status {
                 record.nodes(Site.WITNESS).isEmpty() ? null : state.autoFailover() ? "on" : "off",
                 record.nodes(Site.WITNESS).isEmpty() ? null : state.autoFailoverRequires().word(),
                 notes(state),
-                alarms.alarms().stream().map(Status::alarm).toList());
+                attention.alarms().stream().map(Status::alarm).toList());
     }
 
     private static StatusView.Alarm alarm(AlarmKeeper.Alarm alarm) {

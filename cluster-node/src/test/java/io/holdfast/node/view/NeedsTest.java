@@ -111,6 +111,7 @@ class NeedsTest {
                 List.of(),
                 Optional.empty(),
                 Optional.of(new MachineReport.Intake("/data/store", refuses, List.of(senders))),
+                List.of(),
                 List.of());
     }
 

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * @param autoFailoverRequires what it waits for: {@code metadata} or {@code protected-backups}; absent
  *     where there is no witness
  * @param notes what is not as on every day, and needs nobody, in sentences
- * @param alarms what the answering node refused, that only an attacker or a broken program does, since it
+ * @param alarms what the nodes refused, that only an attacker or a broken program does, since each
  *     was started; the newest first
  */
 public record StatusView(

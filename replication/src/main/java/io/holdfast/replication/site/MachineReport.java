@@ -1,5 +1,6 @@
 package io.holdfast.replication.site;
 
+import io.holdfast.agent.AlarmKeeper.Alarm;
 import io.holdfast.agent.storage.Shares.Sender;
 import io.holdfast.agent.tls.Flood;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.Optional;
  * @param bucket where its store keeps its packs, if not on its disk
  * @param intake what its store takes of clients, if it has one
  * @param floods at its ports, now or a short while ago; the first {@value #MOST}
+ * @param alarms that it has raised since it was started; the newest {@value #MOST}
  */
 public record MachineReport(
         long clockMicros,
@@ -24,7 +26,8 @@ public record MachineReport(
         List<Mute> mute,
         Optional<Bucket> bucket,
         Optional<Intake> intake,
-        List<Flood> floods) {
+        List<Flood> floods,
+        List<Alarm> alarms) {
     /** How many disks, and how many certificates, are told of at most. */
     public static final int MOST = 20;
 
@@ -38,6 +41,17 @@ public record MachineReport(
         disks = disks.stream().limit(MOST).toList();
         certificates = certificates.stream().limit(MOST).toList();
         floods = floods.stream().limit(MOST).toList();
+        alarms =
+                alarms.stream()
+                        .limit(MOST)
+                        .map(a ->
+                                new Alarm(
+                                        cut(a.subject()),
+                                        cut(a.kind()),
+                                        a.count(),
+                                        a.last(),
+                                        cut(a.message())))
+                        .toList();
         mute = mute.stream().limit(MOST).toList();
     }
 
@@ -50,6 +64,7 @@ public record MachineReport(
                 List.of(),
                 Optional.empty(),
                 Optional.empty(),
+                List.of(),
                 List.of());
     }
 

@@ -1,6 +1,7 @@
 package io.holdfast.replication.site;
 
 import com.google.protobuf.ByteString;
+import io.holdfast.agent.AlarmKeeper.Alarm;
 import io.holdfast.agent.storage.Shares;
 import io.holdfast.agent.tls.Flood;
 import io.holdfast.agent.wire.Wire;
@@ -13,6 +14,7 @@ import io.holdfast.replication.proto.site.v1.Ending;
 import io.holdfast.replication.proto.site.v1.FloodedPort;
 import io.holdfast.replication.proto.site.v1.Intake;
 import io.holdfast.replication.proto.site.v1.Mute;
+import io.holdfast.replication.proto.site.v1.RaisedAlarm;
 import io.holdfast.replication.proto.site.v1.TailEntry;
 import io.holdfast.replication.proto.site.v1.TailHeader;
 import io.holdfast.replication.proto.site.v1.TailPart;
@@ -23,6 +25,8 @@ import io.holdfast.replication.state.Tail;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Site;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -117,6 +121,7 @@ final class SiteMessages {
                                 .map(SiteMessages::toProto)
                                 .orElse(Bucket.getDefaultInstance()))
                 .addAllFloods(d.machine().floods().stream().map(SiteMessages::toProto).toList())
+                .addAllAlarms(d.machine().alarms().stream().map(SiteMessages::toProto).toList())
                 .setIntake(
                         d.machine()
                                 .intake()
@@ -188,8 +193,27 @@ final class SiteMessages {
                         p.getFloodsList().stream()
                                 .limit(MachineReport.MOST)
                                 .map(x -> new Flood(x.getPort(), x.getFrom(), x.getWho()))
+                                .toList(),
+                        p.getAlarmsList().stream()
+                                .limit(MachineReport.MOST)
+                                .map(SiteMessages::of)
                                 .toList()),
                 p.getMbrRevision());
+    }
+
+    private static RaisedAlarm toProto(Alarm a) {
+        return RaisedAlarm.newBuilder()
+                .setSubject(a.subject())
+                .setKind(a.kind())
+                .setCount(a.count())
+                .setLastMicros(ChronoUnit.MICROS.between(Instant.EPOCH, a.last()))
+                .setMessage(a.message())
+                .build();
+    }
+
+    private static Alarm of(RaisedAlarm p) {
+        Instant last = Instant.EPOCH.plus(Math.max(0, p.getLastMicros()), ChronoUnit.MICROS);
+        return new Alarm(p.getSubject(), p.getKind(), p.getCount(), last, p.getMessage());
     }
 
     private static FloodedPort toProto(Flood f) {

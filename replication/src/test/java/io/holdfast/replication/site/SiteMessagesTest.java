@@ -2,6 +2,7 @@ package io.holdfast.replication.site;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.agent.AlarmKeeper.Alarm;
 import io.holdfast.agent.storage.Shares;
 import io.holdfast.agent.tls.Flood;
 import io.holdfast.replication.proto.site.v1.DescribeReply;
@@ -9,6 +10,7 @@ import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.ship.ShipStatus;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -30,7 +32,10 @@ class SiteMessagesTest {
                     Optional.of(
                             new MachineReport.Intake(
                                     "/srv/d1/data", true, List.of(new Shares.Sender("c", 9, 7)))),
-                    List.of(new Flood(6543, "10.1.2.3", "ada")));
+                    List.of(new Flood(6543, "10.1.2.3", "ada")),
+                    List.of(
+                            new Alarm(
+                                    "client evil", "request", 3, Instant.ofEpochSecond(9), "no")));
 
     private static SiteDescription description(ShipReport shipping) {
         return new SiteDescription(
@@ -76,6 +81,7 @@ class SiteMessagesTest {
                         .clearBucket()
                         .clearIntake()
                         .clearFloods()
+                        .clearAlarms()
                         .build();
         assertThat(SiteMessages.of(old).shipping()).isEqualTo(ShipReport.NONE);
         assertThat(SiteMessages.of(old).machine()).isEqualTo(MachineReport.NONE);
