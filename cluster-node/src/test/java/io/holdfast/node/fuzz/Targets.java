@@ -481,16 +481,19 @@ final class Targets {
                                         temp,
                                         "agent.json"),
                         Set.of(AgentConfig.Invalid.class)));
+        X509Certificate ada = new TestPki(ID).of("operator", "ada").chain().getFirst();
         byte[] certificate;
         try {
-            certificate = new TestPki(ID).of("operator", "ada").chain().getFirst().getEncoded();
+            certificate = ada.getEncoded();
         } catch (CertificateException e) {
             throw new IllegalStateException(e);
         }
         targets.add(
                 new Target(
                         "certificate",
-                        List.of(certificate),
+                        List.of(
+                                certificate,
+                                Pem.text(List.of(ada)).getBytes(StandardCharsets.US_ASCII)),
                         Optional.empty(),
                         bytes ->
                                 PeerIdentity.from(
@@ -499,6 +502,13 @@ final class Targets {
                                                         .generateCertificate(
                                                                 new ByteArrayInputStream(bytes))),
                         Set.of(CertificateException.class)));
+        targets.add(
+                new Target(
+                        "certificate-key",
+                        List.of(ada.getPublicKey().getEncoded()),
+                        Optional.empty(),
+                        bytes -> Keys.publicKey(Base64.getEncoder().encodeToString(bytes)),
+                        Set.of(FormatException.class)));
     }
 
     // ---------------------------------------------------------------- chunk-store
