@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Stands before TLS where an agent speaks, and stops reading for a while when it says much in small parts. A read, a record of
  * TLS, a frame and a call each cost a loop microseconds however few bytes they have, and others wait for that loop. They are
  * counted in crumbs, of about a microsecond each; each KiB that passes pays for one, so backups and restores are not slowed.
- * Nobody is cut for it: a long listing is small parts, too. For one connection.
+ * Nobody is cut for that alone: a long listing is small parts, too. For one connection.
  */
 final class Crumbs extends ChannelDuplexHandler {
     /** That an agent may have unpaid, on all its connections; and how many more in a second. */
@@ -25,6 +25,13 @@ final class Crumbs extends ChannelDuplexHandler {
     private static final int OF_READ = 4;
 
     private static final int OF_HEAVY = 40;
+
+    /** The most that one frame is charged: the first call to a process loads classes for much longer. */
+    private static final int OF_SLOWEST = 5_000;
+
+    /** No honest agent has to wait so long, in seconds: all its calls at once, and each the slowest, come to less than two. */
+    private static final int OVERDRAWN_SECONDS = 5;
+
     private static final int BYTES_THAT_PAY = 1024;
 
     /** Of long headers and such; and all of a peer who may call nothing, and has only to be told so. */
@@ -78,6 +85,15 @@ final class Crumbs extends ChannelDuplexHandler {
             long owed = Math.max(0, Math.max(0, free - now) + crumbs * (SECOND / A_SECOND));
             free = now + owed;
             return Math.max(0, owed - SECOND);
+        }
+
+        /** A frame without a message has taken so many nanoseconds of a processor. The usual ones are counted elsewhere. */
+        void took(long nanos) {
+            var _ = add(Math.clamp(TimeUnit.NANOSECONDS.toMicros(nanos) - OF_HEAVY, 0, OF_SLOWEST));
+        }
+
+        boolean isOverdrawn() {
+            return add(0) > OVERDRAWN_SECONDS * SECOND;
         }
 
         /** A connection waits. @return true each time that they have for ten seconds of a minute */

@@ -9,12 +9,14 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -32,12 +34,18 @@ import org.slf4j.LoggerFactory;
  * <p>Settings, pings, windows, empty messages and whatever else carries none cost this process more than the peer. gRPC sends some
  * for what it gets, and hardly any otherwise; so may a peer.
  *
+ * <p>What such a frame, or a call's headers, take beyond the usual is measured, and charged as {@link Crumbs}: one byte can name a
+ * long header again, which gRPC takes apart each time. Who gets far into debt, within one read or by ever new connections, is cut.
+ *
  * <p>A peer also says how many bytes of headers it remembers, and gRPC then remembers as many of those that it sends: it
  * is told no more than is usual. For one connection.
  */
 final class FrameBuffers extends ChannelDuplexHandler {
     private static final Complaints COMPLAINTS =
             new Complaints(LoggerFactory.getLogger(FrameBuffers.class), System::nanoTime);
+
+    private static final LongSupplier THREAD_NANOS =
+            ManagementFactory.getThreadMXBean()::getCurrentThreadCpuTime;
 
     private static final int PREFACE_BYTES = 24;
     private static final int HEADER_BYTES = 9;
@@ -102,6 +110,9 @@ final class FrameBuffers extends ChannelDuplexHandler {
     private long readHeavy;
     private long readUnusual;
 
+    /** Processor time of the present thread, in nanoseconds. A test has its own. */
+    LongSupplier worked = THREAD_NANOS;
+
     /** What a peer has made this process keep, on all its connections. Thread-safe. */
     static final class Kept {
         /** Eight streams with the largest frame each, and a full window behind it. */
@@ -114,8 +125,16 @@ final class FrameBuffers extends ChannelDuplexHandler {
         private final AtomicLong unread = new AtomicLong();
 
         private final AtomicInteger streams = new AtomicInteger();
-        private final Crumbs.Account crumbs = new Crumbs.Account(System::nanoTime);
+        private final Crumbs.Account crumbs;
         private final Unsent.Count unsent = new Unsent.Count();
+
+        Kept() {
+            this(new Crumbs.Account(System::nanoTime));
+        }
+
+        Kept(Crumbs.Account crumbs) {
+            this.crumbs = crumbs;
+        }
 
         Crumbs.Account crumbs() {
             return crumbs;
@@ -229,11 +248,13 @@ final class FrameBuffers extends ChannelDuplexHandler {
         }
         readBytes += in.readableBytes();
         try {
-            while (in.isReadable() && !over) {
+            while (in.isReadable() && !over && context.channel().isOpen()) {
                 if (passing > 0) {
                     int some = Math.min(passing, in.readableBytes());
                     passing -= some;
+                    long before = worked.getAsLong();
                     context.fireChannelRead(in.readRetainedSlice(some));
+                    kept.crumbs.took(worked.getAsLong() - before);
                 } else if (content != null) {
                     fill(context, content, in);
                 } else {
@@ -262,6 +283,10 @@ final class FrameBuffers extends ChannelDuplexHandler {
                     default -> 1;
                 };
         readUnusual += data ? 0 : Math.max(0, Math.min(length, MAX_FRAME_BYTES) - USUAL_BYTES);
+        if (!data && kept.crumbs.isOverdrawn()) {
+            end(context, "it keeps this process busy, and does not wait");
+            return;
+        }
         if (header[3] == SETTINGS && length > MOST_SETTINGS * SETTING_BYTES) {
             end(context, "it sends more than " + MOST_SETTINGS + " settings at once");
             return;

@@ -24,6 +24,8 @@ class CrumbsTest {
     private final DefaultHttp2Connection http = new DefaultHttp2Connection(false);
     private int named;
     private boolean jdk;
+    private long worked;
+    private long frameNanos;
 
     @BeforeEach
     void call() throws Http2Exception {
@@ -33,7 +35,9 @@ class CrumbsTest {
 
     /** @param ofTls bytes of each read that TLS keeps for itself */
     private EmbeddedChannel channel(boolean welcome, int ofTls) {
-        FrameBuffers frames = new FrameBuffers("thief", new FrameBuffers.Kept(), http);
+        FrameBuffers frames = new FrameBuffers("thief", new FrameBuffers.Kept(account), http);
+        frames.worked = () -> worked += frameNanos;
+        frames.whenCut(() -> named++);
         EmbeddedChannel channel =
                 new EmbeddedChannel(
                         new Crumbs(frames, account, welcome, () -> named++, jdk),
@@ -143,6 +147,31 @@ class CrumbsTest {
     @Test
     void soDoLongHeaders() {
         assertThat(send(channel(true, 0), 0, 1, HEADERS, 10_000)).isLessThan(90);
+    }
+
+    @Test
+    void soDoShortHeadersThatTakeLong() {
+        frameNanos = 1_000_000;
+        assertThat(send(channel(true, 0), 0, 1, HEADERS, 8)).isBetween(95, 105);
+        assertThat(named).isZero();
+    }
+
+    @Test
+    void whoSendsManyOfThemInOneReadIsCutInItsMidstAndOnEachNewConnection() {
+        frameNanos = 1_000_000;
+        for (int connection = 1; connection <= 3; connection++) {
+            EmbeddedChannel channel = channel(true, 0);
+            var _ = send(channel, 0, 950, HEADERS, 8);
+            assertThat(channel.isOpen()).isFalse();
+        }
+        assertThat(worked / frameNanos / 2).as("calls that were read").isBetween(600L, 650L);
+        assertThat(named).isGreaterThanOrEqualTo(3);
+    }
+
+    @Test
+    void theFirstCallsToAColdProcessDoNotWait() {
+        frameNanos = TimeUnit.SECONDS.toNanos(2);
+        assertThat(send(channel(true, 0), 0, 1, HEADERS, 8)).isGreaterThan(15);
     }
 
     @Test
