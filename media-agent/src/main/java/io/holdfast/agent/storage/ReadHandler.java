@@ -1,6 +1,8 @@
 package io.holdfast.agent.storage;
 
 import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.Context;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
@@ -188,6 +190,9 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
         boolean content = false;
         int bytes = 0;
         while (!wanted.isEmpty() && bytes < (content ? CONTENT_BYTES : GATHER_BYTES)) {
+            if (Context.current().isCancelled()) {
+                throw Status.CANCELLED.asRuntimeException(); // each frame may have to be fetched
+            }
             if (!session.ended()) {
                 session.store.ahead(wanted);
             }

@@ -4,6 +4,7 @@ import io.grpc.Context;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
+import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
@@ -13,7 +14,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,6 +25,11 @@ import org.slf4j.LoggerFactory;
 public final class OtherStore implements Mender.Other {
     private static final Logger log = LoggerFactory.getLogger(OtherStore.class);
     private static final int PAGE_BATCHES = 32;
+
+    /** Reads at once for one caller. All members of the largest pool then take less than half of a store's streams. */
+    private static final int OF_CALLER = 2;
+
+    private static final Map<PeerIdentity, Semaphore> CALLERS = new ConcurrentHashMap<>();
 
     private final StorageClient client;
     private final int pageFrames;
@@ -31,8 +40,29 @@ public final class OtherStore implements Mender.Other {
         this.pageFrames = PAGE_BATCHES * options.batchFrames();
     }
 
+    /**
+     * Within a client's call, the session is still this storage's, and no bound of that client counts it. So the client has few,
+     * and cannot break one off: it would stay open, and the other store would pass for silent.
+     */
     @Override
     public void read(List<ChunkId> ids, Mender.Sink sink) throws IOException {
+        PeerIdentity caller = PeerIdentity.CURRENT.get();
+        if (caller == null || !caller.role().equals(PeerIdentity.AGENT)) {
+            readInSession(ids, sink);
+            return;
+        }
+        Semaphore turns = CALLERS.computeIfAbsent(caller, _ -> new Semaphore(OF_CALLER, true));
+        turns.acquireUninterruptibly();
+        Context before = Context.ROOT.attach();
+        try {
+            readInSession(ids, sink);
+        } finally {
+            Context.ROOT.detach(before);
+            turns.release();
+        }
+    }
+
+    private void readInSession(List<ChunkId> ids, Mender.Sink sink) throws IOException {
         StorageSession session = client.replicate(UUID.randomUUID());
         try {
             BitSet missing = client.missing(session, ids);

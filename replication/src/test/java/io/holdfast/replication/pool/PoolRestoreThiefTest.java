@@ -3,6 +3,7 @@ package io.holdfast.replication.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.grpc.Context;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
 import io.holdfast.replication.ship.TestFrames;
@@ -14,6 +15,8 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -60,6 +63,38 @@ class PoolRestoreThiefTest {
         assertThat(victims)
                 .as("b, a disk of 10,000,000, had %d and has %d bytes", before, after)
                 .isNull();
+    }
+
+    /** They would be b's, so no bound of his would count them, and a store would take nobody else for half an hour. */
+    @Test
+    void readsThatHeBreaksOffLeaveNoSessionsAtTheOtherMembers() throws Exception {
+        TestFrames.Piece his = TestFrames.ofAnother(1, 600, 20);
+        pool.backUp(his);
+        pool.settle();
+        List<ChunkId> ids = his.chunks().stream().map(Frame::id).toList();
+        try (TestPool.Job job = pool.readingAt(his, "b")) {
+            for (int i = 0; i < 12; i++) {
+                List<ChunkId> some = ids.subList(50 * i, 50 * i + 50);
+                Context.CancellableContext call = Context.ROOT.withCancellation();
+                CompletableFuture.delayedExecutor(5L + 5 * i, TimeUnit.MILLISECONDS)
+                        .execute(call::close);
+                call.run(() -> {
+                    var _ =
+                            catchThrowable(
+                                    () -> job.pool().read(job.session(), some, (_, _) -> {}));
+                });
+            }
+            // Nor does b take the others for silent.
+            job.pool().read(job.session(), ids.subList(0, 50), (_, _) -> {});
+        }
+        for (int i = 0; i < 600 && openSessions() > 0; i++) {
+            Thread.sleep(50);
+        }
+        assertThat(openSessions()).isZero();
+    }
+
+    private int openSessions() {
+        return pool.running().stream().mapToInt(member -> member.service.openSessions()).sum();
     }
 
     private static long heap() {
