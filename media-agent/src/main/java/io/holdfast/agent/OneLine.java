@@ -7,11 +7,11 @@ import java.util.regex.Pattern;
  * program's word, and moves neither a terminal's cursor nor its reading direction.
  */
 public final class OneLine {
-    private static final Pattern UNSEEN = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
+    private static final Pattern UNSEEN = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]");
 
     private OneLine() {}
 
-    /** With a space in the place of each sign that does not show itself. */
+    /** With a space in the place of each sign that does not show itself, and of half a sign, as a cut leaves. */
     public static String of(String text) {
         return UNSEEN.matcher(text).replaceAll(" ");
     }

@@ -3,7 +3,6 @@ package io.holdfast.node.alerts;
 import io.holdfast.agent.OneLine;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.standard.AlertResource.Severity;
-import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -83,10 +82,7 @@ record Notice(String kind, String subject, String what, String next) {
 
     static String harmless(String text) {
         String line = LINK.matcher(text).replaceAll("[$0]").replace('<', '‹').replace('>', '›');
-        // By way of bytes: half a character, which a cut leaves, is in no format.
-        return new String(
-                OneLine.of(line, MOST_CHARS).getBytes(StandardCharsets.UTF_8),
-                StandardCharsets.UTF_8);
+        return OneLine.of(line, MOST_CHARS);
     }
 
     /** What makes it the same as another. Not its words: a client could change them at will. */
