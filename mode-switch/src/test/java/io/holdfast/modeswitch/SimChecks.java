@@ -174,7 +174,7 @@ final class SimChecks {
         if (owner != null) {
             return;
         }
-        SimLog log = m.log;
+        SimLog log = seededLog(m);
         Entry[] entries =
                 log == null ? new Entry[0] : java.util.Arrays.copyOf(log.entries, log.length);
         Epoch parent = planned(epoch, entries) ? world.plannedFrom(epoch) : null;
@@ -224,6 +224,28 @@ final class SimChecks {
         }
     }
 
+    /** A member that has only just joined is the first to be active where the opener died before its services began. */
+    private @Nullable SimLog seededLog(SimMember m) {
+        SimLog own = m.log;
+        for (SimMember o : world.members) {
+            if (own != null
+                    && !own.whole()
+                    && o.log != null
+                    && o.log.group == own.group
+                    && o.log.whole()) {
+                return o.log;
+            }
+        }
+        return own;
+    }
+
+    /** A takeover (P3) that was lost with the disks of all who had applied it. */
+    private boolean isLost(Epoch epoch) {
+        return !world.isLineage(epoch)
+                && java.util.Arrays.stream(world.members)
+                        .allMatch(o -> o.diskPromise.compareTo(epoch) < 0);
+    }
+
     /** Whether the EpochChange that counts is that of a planned move: others may have failed. */
     private static boolean planned(Epoch epoch, Entry[] log) {
         for (int i = log.length - 1; i >= 0; i--) {
@@ -257,6 +279,11 @@ final class SimChecks {
                 continue;
             }
             if (isProtected && !later.holds(entry)) {
+                if (world.counts.wipes > 0 && isLost(later.epoch())) {
+                    // Should it become active after all, it is judged anew, with this entry.
+                    owners.remove(activations.remove(i).epoch());
+                    continue;
+                }
                 throw new SimViolation(
                         "I2: "
                                 + m.id

@@ -112,6 +112,8 @@ class SimulationTest {
         "P2, 609321, a member of the target stands by in an old epoch",
         "P2, 890491, only the passive site has the entry that takes a move back",
         "SITES, 318020, the first member has not heard that DR is listed",
+        "SITES, 353713, a member that joins a fork is active before its opener",
+        "SITES, 585484, a takeover is lost with its leader's disk beside a fork",
         "SITES, 557362, a fork is confirmed by members that have not applied their takeover",
         "SITES, 758726, the old lineage truncates what only its fork has acknowledged"
     })
