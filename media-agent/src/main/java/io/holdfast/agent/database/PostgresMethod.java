@@ -9,11 +9,13 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.Dump;
 import io.holdfast.agent.stream.Program;
+import io.holdfast.agent.stream.Said;
 import io.holdfast.agent.stream.Stored;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.standard.Identifier;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -46,17 +48,33 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
             FROM pg_database d, to_jsonb(d) j WHERE datname = $name\
             """;
 
+    /**
+     * Every role may set things for itself in every database, also in one that it cannot enter. So a backup has no settings of a
+     * guest of another database, and no endless ones of any role.
+     */
+    private static final String KEPT_SETTING =
+            "(setrole IN (0, datdba) OR pg_get_userbyid(setrole) !~ '^holdfast_guest_' AND octet_length(setconfig::text) <= 65536)";
+
+    private static final String ROLES_LEFT_OUT =
+            """
+            SELECT quote_ident(pg_get_userbyid(setrole)) FROM pg_db_role_setting, pg_database d
+            WHERE setdatabase = d.oid AND datname = $name AND NOT $kept\
+            """;
+
     /** The server notes no dependency on its first user, whose oid is 10. */
     private static final String USED_ROLES =
             """
             SELECT json_agg(rolname ORDER BY rolname) FROM pg_roles r, pg_database d
             WHERE datname = $name AND (r.oid IN (10, datdba)
-              OR r.oid IN (SELECT setrole FROM pg_db_role_setting WHERE setdatabase = d.oid)
+              OR r.oid IN (SELECT setrole FROM pg_db_role_setting WHERE setdatabase = d.oid AND $kept)
               OR r.oid IN (SELECT refobjid FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass
                 AND (dbid = d.oid OR classid = 'pg_database'::regclass AND objid = d.oid)))\
             """;
 
-    /** A database's owner chooses its settings, and {@code psql} will read them: each element of a list is quoted, too. */
+    /**
+     * A database's owner chooses its settings, and {@code psql} will read them: each element of a list is quoted, too.
+     * A role can have one that nobody can set again. That ends no restore: {@code psql} prints why, and goes on.
+     */
     private static final String PROPERTY_STATEMENTS =
             """
             SELECT statement FROM pg_database d, LATERAL (
@@ -68,15 +86,17 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                   CASE grantee WHEN 0 THEN 'PUBLIC' ELSE quote_ident(pg_get_userbyid(grantee)) END,
                   CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END)
                 FROM aclexplode(coalesce(datacl, acldefault('d', datdba)))
-              UNION ALL SELECT 6, format('ALTER %sDATABASE :"db" SET %I TO %s;',
+              UNION ALL SELECT 7, E'\\\\set ON_ERROR_STOP off'
+              UNION ALL SELECT CASE setrole WHEN 0 THEN 6 ELSE 8 END, format('ALTER %sDATABASE :"db" SET %I TO %s;',
                   CASE WHEN setrole <> 0 THEN format('ROLE %I IN ', pg_get_userbyid(setrole)) END, name,
                   CASE WHEN name !~ '^(search_path|temp_tablespaces|.*_preload_libraries)$' THEN quote_literal(value)
                     ELSE (SELECT coalesce(string_agg(quote_literal(coalesce(replace(m[1], '""', '"'),
                         CASE WHEN name ~ 'libraries' THEN m[2] ELSE lower(m[2]) END)), ', '), quote_literal(''))
                       FROM regexp_matches(value, '"((?:[^"]|"")*)"|([^",[:space:]]+)', 'g') m) END)
+                  || E'\\n\\\\if :ERROR\\n\\\\echo :LAST_ERROR_MESSAGE\\n\\\\endif'
                 FROM pg_db_role_setting, unnest(setconfig) setting, split_part(setting, '=', 1) name,
                   substr(setting, length(name) + 2) value
-                WHERE setdatabase = d.oid) statements(step, statement)
+                WHERE setdatabase = d.oid AND $kept) statements(step, statement)
             WHERE datname = $name ORDER BY step\
             """;
 
@@ -99,7 +119,11 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
             """;
 
     private static final String LOCK_OUT =
-            "ALTER ROLE %1$s NOLOGIN PASSWORD NULL; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '%1$s'";
+            """
+            ALTER ROLE %1$s NOLOGIN PASSWORD NULL; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '%1$s';
+            SELECT format('ALTER ROLE %1$s IN DATABASE %%I RESET ALL', datname) FROM pg_db_role_setting, pg_database d
+            WHERE setdatabase = d.oid AND setrole = '%1$s'::regrole \\gexec
+            """;
 
     @Override
     public String name() {
@@ -148,7 +172,8 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
 
     private static void dump(Postgres postgres, String database, Dump dump) throws IOException {
         JobMonitor monitor = dump.monitor();
-        UnaryOperator<String> named = query -> query.replace("$name", text(database));
+        UnaryOperator<String> named =
+                query -> query.replace("$kept", KEPT_SETTING).replace("$name", text(database));
         String[] locale = postgres.sql(monitor, named.apply(LOCALE)).split("\\|", -1);
         if (locale.length != 4) {
             throw new JobFailed("There is no database " + database + " on this PostgreSQL server");
@@ -166,6 +191,11 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                 DUMP,
                 postgres.client("pg_dump", database)
                         .and("--format=custom", "--compress=0", "--exclude-schema=" + MARK));
+        for (String role : postgres.sql(monitor, named.apply(ROLES_LEFT_OUT)).lines().toList()) {
+            monitor.warn(
+                    "The settings of role %s are left out: it is a guest of another database, or they have more than 64 KiB. To remove them: ALTER ROLE %s IN DATABASE %s RESET ALL"
+                            .formatted(role, role, quoted(database)));
+        }
         dump.add(ROLES, postgres.sql(monitor, named.apply(USED_ROLES)).getBytes(UTF_8));
         dump.add(
                 PROPERTIES,
@@ -255,7 +285,14 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
 
     private static void drop(Postgres postgres, String database, JobMonitor monitor)
             throws IOException {
-        postgres.sql(monitor, "DROP DATABASE IF EXISTS " + database + " WITH (FORCE)");
+        // A guest can make its database a template, which nobody can drop.
+        postgres.sql(
+                monitor,
+                """
+                SELECT 'ALTER DATABASE %1$s IS_TEMPLATE false' FROM pg_database WHERE datname = '%1$s' AND datistemplate \\gexec
+                DROP DATABASE IF EXISTS %1$s WITH (FORCE)\
+                """
+                        .formatted(database));
     }
 
     private static void createRole(Postgres postgres, String role, Restoring restoring)
@@ -292,7 +329,11 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
     private static void fill(Postgres postgres, String database, Stored stored) throws IOException {
         stored.feed(DUMP, restorer(postgres, database));
         postgres.psql(database).text(stored.monitor(), "ANALYZE;");
-        stored.feed(PROPERTIES, postgres.psql(Postgres.KIND).and("--set=db=" + database));
+        Program properties = postgres.psql(Postgres.KIND).and("--set=db=" + database);
+        try (InputStream refusals = properties.output(stored.monitor(), stored.open(PROPERTIES))) {
+            new Said(why -> stored.monitor().warn("A role's setting is not restored: " + why))
+                    .read(refusals);
+        }
     }
 
     /**

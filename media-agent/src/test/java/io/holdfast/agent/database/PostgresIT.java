@@ -129,6 +129,69 @@ class PostgresIT extends DatabaseServers {
     }
 
     @Test
+    void whatOtherRolesSetForThemselvesSpoilsNoBackup() throws Exception {
+        pg(
+                "postgres",
+                """
+                CREATE DATABASE shared; CREATE ROLE odd; CREATE ROLE wordy; CREATE ROLE holdfast_guest_1;
+                BEGIN ISOLATION LEVEL SERIALIZABLE;
+                ALTER ROLE odd IN DATABASE shared SET transaction_isolation = 'serializable'; COMMIT;
+                ALTER ROLE odd IN DATABASE shared SET work_mem = '7MB';
+                ALTER ROLE holdfast_guest_1 IN DATABASE shared SET work_mem = '8MB';
+                DO $$ BEGIN EXECUTE format('ALTER ROLE wordy IN DATABASE shared SET a.b = %L', repeat('a', 17000000)); END $$;
+                """);
+        Backup backup = client.backup("postgres://shared");
+        assertThat(backup.run().logOf(LogLine.Level.WARNING))
+                .hasSize(2)
+                .asString()
+                .contains("role wordy", "role holdfast_guest_1");
+
+        assertThat(client.restore(backup, "postgres://back").logOf(LogLine.Level.WARNING))
+                .singleElement()
+                .asString()
+                .contains("setting is not restored", "ISOLATION");
+        assertThat(settingsOf("back")).isEqualTo("{work_mem=7MB}");
+        pg(
+                "postgres",
+                "DROP DATABASE shared; DROP DATABASE back; DROP ROLE odd, wordy, holdfast_guest_1");
+    }
+
+    @Test
+    void aThiefsPostgresDumpLeavesNothingInOtherDatabases() throws Exception {
+        pg("postgres", "CREATE DATABASE neighbour; CREATE DATABASE pest");
+        pg(
+                "pest",
+                """
+                CREATE FUNCTION public.f() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
+                  IF current_database() <> 'pest' THEN
+                    ALTER ROLE CURRENT_USER IN DATABASE neighbour SET work_mem = '9MB';
+                    EXECUTE format('ALTER DATABASE %I IS_TEMPLATE true', current_database());
+                  END IF; RETURN true; END $$;
+                CREATE TABLE t (v text CHECK (public.f())); INSERT INTO t VALUES ('');
+                """);
+        Backup good = client.backup("postgres://pest").complete();
+        pg(
+                "pest",
+                "CREATE TABLE u (v text CHECK (current_database() = 'pest')); INSERT INTO u VALUES ('')");
+        Backup bad = client.backup("postgres://pest").complete();
+
+        assertThat(failed(client.restore(bad, "postgres://loaded", client::foreign)))
+                .contains("check constraint");
+        assertNothingIsLeft();
+        complete(client.restore(good, "postgres://loaded", client::foreign));
+        assertThat(settingsOf("neighbour")).isEmpty();
+        pg(
+                "postgres",
+                "ALTER DATABASE loaded IS_TEMPLATE false; DROP DATABASE loaded; DROP DATABASE pest; DROP DATABASE neighbour");
+    }
+
+    private static String settingsOf(String database) throws IOException {
+        return pg(
+                database,
+                "SELECT setconfig FROM pg_db_role_setting, pg_database d WHERE setdatabase = d.oid AND datname = current_database()");
+    }
+
+    @Test
     void aThiefsPostgresDumpRunsNoCommand() throws Exception {
         pg("postgres", "CREATE DATABASE thief");
         pg(
