@@ -18,8 +18,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -94,7 +96,7 @@ public final class RestoredCheck {
             Tree tree = new Tree(piece, folders, path, chunker, sealer);
             ManifestEntry top = piece.root();
             if (top.type() == ManifestEntry.Type.DIRECTORY) {
-                tree.folder(top, HERE, 0);
+                tree.folder(top, HERE);
             } else {
                 String source = piece.header().record().root();
                 tree.compare(top, HERE, TargetFolders.last(TargetFolders.utf8(source)));
@@ -139,38 +141,65 @@ public final class RestoredCheck {
             problems.accept(PathBytes.text(whole) + " " + what);
         }
 
+        /** A folder that is being compared. */
+        private static final class Open {
+            final byte[] path;
+            final ManifestReader.EntryIterator children;
+            final long heldAbove;
+            final int found;
+            long expected;
+
+            Open(byte[] path, ManifestReader.EntryIterator children, long heldAbove, int found) {
+                this.path = path;
+                this.children = children;
+                this.heldAbove = heldAbove;
+                this.found = found;
+            }
+        }
+
+        /** With a stack of its own: a restore makes more levels than a thread's has room for. */
+        void folder(ManifestEntry top, byte[] path) throws IOException {
+            Deque<Open> open = new ArrayDeque<>();
+            enter(top, path, 0, open);
+            while (!open.isEmpty()) {
+                Open at = open.getFirst();
+                if (!at.children.hasNext()) {
+                    open.pop();
+                    if (at.found != at.expected) {
+                        problem(
+                                at.path,
+                                "holds " + at.found + " entries, the piece " + at.expected);
+                    }
+                    continue;
+                }
+                ManifestEntry child = at.children.next();
+                if (isSpecial(child) && !exists(at.path, child.name())) {
+                    continue; // the restore has told why a device is not made
+                }
+                at.expected++;
+                if (child.type() == ManifestEntry.Type.DIRECTORY) {
+                    long held =
+                            at.heldAbove + at.path.length + at.children.memory() + child.memory();
+                    enter(child, PathBytes.join(at.path, child.name()), held, open);
+                } else {
+                    compare(child, at.path, child.name());
+                }
+            }
+        }
+
         /** @param heldAbove bytes of memory that the folders above it take */
-        void folder(ManifestEntry entry, byte[] path, long heldAbove) throws IOException {
+        private void enter(ManifestEntry entry, byte[] path, long heldAbove, Deque<Open> open)
+                throws IOException {
             monitor.checkCancelled();
             if (heldAbove > ListJob.MAX_HELD_BYTES) {
                 problem(path, "is not compared: the folders above it take too much memory");
                 return;
             }
-            int found;
             try {
-                found = Posix.list(folders.open(path), path).size();
+                int found = Posix.list(folders.open(path), path).size();
+                open.push(new Open(path, piece.iterator(entry), heldAbove, found));
             } catch (Posix.Failure e) {
                 problem(path, "is not a folder");
-                return;
-            }
-            long expected = 0;
-            ManifestReader.EntryIterator children = piece.iterator(entry);
-            while (children.hasNext()) {
-                ManifestEntry child = children.next();
-                if (isSpecial(child) && !exists(path, child.name())) {
-                    // Devices need root; the restore has told so.
-                    continue;
-                }
-                if (child.type() == ManifestEntry.Type.DIRECTORY) {
-                    long held = heldAbove + path.length + children.memory() + child.memory();
-                    folder(child, PathBytes.join(path, child.name()), held);
-                } else {
-                    compare(child, path, child.name());
-                }
-                expected++;
-            }
-            if (found != expected) {
-                problem(path, "holds " + found + " entries, the piece " + expected);
             }
         }
 
