@@ -2,6 +2,7 @@ package io.holdfast.agent;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.agent.files.RestoredCheck;
+import io.holdfast.agent.files.Spare;
 import io.holdfast.agent.files.TreeRemoval;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.piece.JobFailed;
@@ -46,7 +47,6 @@ final class Copies {
 
     private static final Logger log = LoggerFactory.getLogger(Copies.class);
     private static final Duration PROGRAM_LIMIT = Duration.ofHours(1);
-    private static final long RESERVE_BYTES = 2_000_000_000L;
     private static final String TEST = "test";
 
     private final Path notes;
@@ -115,13 +115,6 @@ final class Copies {
         this.hooks = new Hooks(options.dataDir().resolve("hooks"), "agent", "owner's test program");
         this.keys = options.keys();
         this.clock = options.clock();
-    }
-
-    /** All that is free but two gigabytes; of a small disk but a tenth, and of a large one a hundredth. */
-    private static long room(Path folder) {
-        long total = folder.toFile().getTotalSpace();
-        return folder.toFile().getUsableSpace()
-                - Math.max(total / 100, Math.min(RESERVE_BYTES, total / 10));
     }
 
     /** What a method does for a restore, with all that a copy needs around it; unchanged when it is none. */
@@ -198,11 +191,9 @@ final class Copies {
         try {
             run(copy, "prepare", monitor);
             // The program may have mounted a disk there.
-            monitor.allowRoom(
-                    room(
-                            Files.isDirectory(target)
-                                    ? target
-                                    : Objects.requireNonNull(target.getParent())));
+            Path disk =
+                    Files.isDirectory(target) ? target : Objects.requireNonNull(target.getParent());
+            monitor.allowRoom(Spare.at(disk).bytes(), () -> Spare.at(disk).isUsedUp());
             long from = System.nanoTime();
             outcome = writing.run(storage, monitor);
             worked = System.nanoTime() - from;

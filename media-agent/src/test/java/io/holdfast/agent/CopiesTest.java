@@ -1,6 +1,7 @@
 package io.holdfast.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.holdfast.agent.files.FilesMethod;
 import io.holdfast.agent.method.Method;
@@ -65,7 +66,7 @@ class CopiesTest {
         public Transfer target(Restore restore) {
             return (storage, monitor) -> {
                 if (restore.output().has("full")) {
-                    monitor.allowRoom(1 << 20);
+                    monitor.allowRoom(1 << 20, () -> false);
                 }
                 Outcome.Builder outcome = files.target(restore).run(storage, monitor);
                 Files.writeString(Path.of(restore.output().location(), "a"), "A");
@@ -157,6 +158,30 @@ class CopiesTest {
         program("[ $HOLDFAST_STEP != start ] || { echo no database; exit 3; }");
         assertThat(restore("copy:test,program:box", "test-2").outcome.getMessage())
                 .isEqualTo("Program box failed with exit code 3: no database");
+    }
+
+    @Test
+    void aCopyOfFoldersAloneLeavesTheLastInodes() throws Exception {
+        assumeTrue(
+                succeeds("mount", "-t", "tmpfs", "-o", "nr_inodes=500", "none", tests.toString()));
+        try {
+            assertThat(restore("copy:files", "fits").outcome.getState())
+                    .isEqualTo(Outcome.State.COMPLETED);
+            for (int i = 0; i < 600; i++) {
+                Files.createDirectories(dir.resolve("folders/" + i));
+            }
+            backup = fixture.backupOrder(dir.resolve("folders"), "full").build();
+            made = fixture.run(backup).outcome;
+            assertThat(restore("copy:files", "copy-1").outcome.getMessage())
+                    .contains("it would fill its disk");
+            assertThat(tests.resolve("copy-1")).doesNotExist();
+        } finally {
+            assertThat(succeeds("umount", "--lazy", tests.toString())).isTrue();
+        }
+    }
+
+    private static boolean succeeds(String... command) throws Exception {
+        return new ProcessBuilder(command).start().waitFor() == 0;
     }
 
     @Test

@@ -79,6 +79,7 @@ final class Posix {
     private static final int STATX_BASIC_STATS = 0x7ff;
     private static final int STATX_ATTR_MOUNT_ROOT = 0x2000;
     private static final int STATX_BYTES = 256;
+    private static final int STATVFS_BYTES = 112;
     private static final int SEEK_SET = 0;
     private static final int SEEK_DATA = 3;
     private static final int SEEK_HOLE = 4;
@@ -143,6 +144,7 @@ final class Posix {
             handle("lgetxattr", JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG);
     private static final MethodHandle READLINKAT =
             handle("readlinkat", JAVA_LONG, JAVA_INT, ADDRESS, ADDRESS, JAVA_LONG);
+    private static final MethodHandle STATVFS = handle("statvfs", JAVA_INT, ADDRESS, ADDRESS);
     private static final MethodHandle SYNCFS = handle("syncfs", JAVA_INT, JAVA_INT);
     private static final MethodHandle GETEUID = handle("geteuid", JAVA_INT);
     private static final MethodHandle STRERROR = handle("strerror", ADDRESS, JAVA_INT);
@@ -354,6 +356,18 @@ final class Posix {
     /** Looks at an open file or folder. */
     static FileScanner.Stat fstat(int fd, byte[] path) throws Failure {
         return statx(fd, HERE, AT_EMPTY_PATH, path);
+    }
+
+    /** The struct that tells of the file system of a path. */
+    static ByteBuffer statvfs(byte[] path) throws Failure {
+        Scratch memory = Scratch.begin();
+        MemorySegment found = memory.allocate(STATVFS_BYTES, 8);
+        call(
+                "statvfs",
+                path,
+                memory,
+                (arena, state) -> (int) STATVFS.invokeExact(state, text(arena, path), found));
+        return memory.copyOf(found, STATVFS_BYTES);
     }
 
     private static FileScanner.Stat statx(int folder, byte[] name, int flags, byte[] path)

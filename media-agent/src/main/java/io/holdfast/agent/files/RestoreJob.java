@@ -68,7 +68,7 @@ public final class RestoreJob {
      * @param include paths below the piece's root; empty for everything
      * @param overwrite what becomes of what the target holds
      * @param numericOwners whether users and groups keep the numbers of the backup, whatever their names
-     * @param unprivileged whether files lose set-uid, set-gid and capabilities
+     * @param unprivileged whether files lose set-uid, set-gid and capabilities, and no device is made
      * @param workers threads that write; each holds about 10 MB
      */
     @SuppressWarnings("ArrayRecordComponent") // paths are bytes

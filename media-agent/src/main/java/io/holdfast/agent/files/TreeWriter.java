@@ -325,6 +325,14 @@ final class TreeWriter {
     }
 
     private void special(byte[] path, ManifestEntry entry) {
+        boolean device =
+                entry.type() == ManifestEntry.Type.CHARACTER_DEVICE
+                        || entry.type() == ManifestEntry.Type.BLOCK_DEVICE;
+        if (device && spec.unprivileged()) {
+            state.failed(entry);
+            monitor.info(path, "device not restored: it could open a disk of this machine");
+            return;
+        }
         try {
             TargetFolders.Place place = folders.place(path, true);
             make(place, entry);
@@ -345,11 +353,7 @@ final class TreeWriter {
             monitor.countFile();
         } catch (Posix.Failure e) {
             state.failed(entry);
-            boolean needsRoot =
-                    e.errno() == Posix.EPERM
-                            && (entry.type() == ManifestEntry.Type.CHARACTER_DEVICE
-                                    || entry.type() == ManifestEntry.Type.BLOCK_DEVICE);
-            if (needsRoot) {
+            if (device && e.errno() == Posix.EPERM) {
                 monitor.warning(path, "device not restored, it needs root: " + e.getMessage());
             } else {
                 monitor.error(path, "not restored: " + e.getMessage());

@@ -4,6 +4,7 @@ import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.agent.proto.v1.Told;
 import io.holdfast.chunk.ChunkId;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -25,6 +26,12 @@ public final class JobMonitor {
         void line(LogLine.Level level, String path, String message);
     }
 
+    /** Where a restore writes. */
+    public interface Disk {
+        /** Whether the restore has to stop for want of room; looks now. */
+        boolean isFull() throws IOException;
+    }
+
     /** Longest path, or message, of a line; more than Linux takes at once as a path. */
     private static final int MAX_CHARS = 4_200;
 
@@ -33,6 +40,7 @@ public final class JobMonitor {
 
     private static final long MORE_ENTRIES = 1_000_000;
     private static final long BLOCK_BYTES = 4096;
+    private static final int ENTRIES_A_LOOK = 16;
 
     private final LongAdder files = new LongAdder();
     private final LongAdder unchanged = new LongAdder();
@@ -49,6 +57,7 @@ public final class JobMonitor {
     private volatile long mostBytes = Long.MAX_VALUE;
     private volatile long mostEntries = Long.MAX_VALUE;
     private volatile long room = Long.MAX_VALUE;
+    private volatile Disk disk = () -> false;
     private long entries;
     private volatile @Nullable JobStorage session;
     private volatile @Nullable ChunkId part;
@@ -84,8 +93,13 @@ public final class JobMonitor {
         allowEntries(10 * told.getFiles() + MORE_ENTRIES);
     }
 
-    /** Lets a restore take at most so many bytes of its disk, with a block for each file. */
-    public void allowRoom(long bytes) {
+    /**
+     * Lets a restore take at most so many bytes of its disk, with a block for each file.
+     *
+     * @param watched looked at again and again: folders, links and attributes take room and inodes that no sum foresees
+     */
+    public void allowRoom(long bytes, Disk watched) {
+        disk = watched;
         room = bytes;
     }
 
@@ -95,10 +109,17 @@ public final class JobMonitor {
     }
 
     /** Counts what a restore is about to make; for its walking thread alone. */
-    public void entry() throws JobFailed {
+    public void entry() throws IOException {
         if (++entries > mostEntries) {
             throw tooMuch(mostEntries + " files and folders");
         }
+        if (entries % ENTRIES_A_LOOK == 0 && disk.isFull()) {
+            throw noRoom();
+        }
+    }
+
+    private static JobFailed noRoom() {
+        return new JobFailed("There is no space left for this copy: it would fill its disk");
     }
 
     private static JobFailed tooMuch(String most) {
@@ -120,7 +141,7 @@ public final class JobMonitor {
             throw tooMuch(mostBytes + " bytes");
         }
         if (bytesRead.sum() + BLOCK_BYTES * (blocks.sum() + files.sum()) > room) {
-            throw new JobFailed("There is no space left for this copy: it would fill its disk");
+            throw noRoom();
         }
     }
 

@@ -90,6 +90,7 @@ class RestoreOutcomeTest {
 
         Path copy = dir.resolve("copy");
         assertThat(message(":unprivileged", copy, RestoreOrder.newBuilder())).isEmpty();
+        assertThat(copy.resolve("null")).doesNotExist();
         assertThat(Files.getAttribute(copy.resolve("uid"), "unix:mode")).isEqualTo(0100755);
         assertThat(Files.getAttribute(copy.resolve("gid"), "unix:mode")).isEqualTo(0100755);
         assertThat(Files.getAttribute(copy.resolve("team"), "unix:mode")).isEqualTo(042775);

@@ -1,0 +1,40 @@
+package io.holdfast.agent.files;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+
+/**
+ * What a file system can give to an owner's copy and still serve its machine; negative when it has less than its reserve.
+ *
+ * @param bytes all that is free but two gigabytes; of a small disk but a tenth, and of a large one a hundredth
+ * @param inodes likewise, but a hundred thousand; 0 where the file system counts none
+ */
+public record Spare(long bytes, long inodes) {
+    private static final long RESERVE_BYTES = 2_000_000_000L;
+    private static final long RESERVE_INODES = 100_000;
+
+    // Where f_files and f_favail stand in a struct statvfs of 64 bits.
+    private static final int ALL_INODES = 40;
+    private static final int FREE_INODES = 56;
+
+    /** Of the one that a folder is on, now. @throws IOException when the folder is not there */
+    public static Spare at(Path folder) throws IOException {
+        ByteBuffer stat = Posix.statvfs(PathBytes.of(folder));
+        return new Spare(
+                above(
+                        RESERVE_BYTES,
+                        folder.toFile().getUsableSpace(),
+                        folder.toFile().getTotalSpace()),
+                above(RESERVE_INODES, stat.getLong(FREE_INODES), stat.getLong(ALL_INODES)));
+    }
+
+    private static long above(long reserve, long free, long all) {
+        return all <= 0 ? 0 : free - Math.max(all / 100, Math.min(reserve, all / 10));
+    }
+
+    /** Whether a reserve is being used. */
+    public boolean isUsedUp() {
+        return bytes < 0 || inodes < 0;
+    }
+}
