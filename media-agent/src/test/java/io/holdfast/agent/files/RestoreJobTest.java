@@ -41,6 +41,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -265,6 +266,37 @@ class RestoreJobTest {
         new RestoredCheck(jobs.keys, jobs.storage, new JobMonitor((_, _, _) -> {}), problems::add)
                 .run(piece, target);
         assertThat(problems).anyMatch(problem -> problem.endsWith("take too much memory"));
+    }
+
+    @Test
+    void aDeepTreeIsComparedOnASmallStack() throws Exception {
+        ChunkId piece;
+        try (Sealer sealer = new Sealer(jobs.keys)) {
+            ManifestWriter writer =
+                    new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
+            Reference down = writer.directory(List.of());
+            for (int i = 0; i < 3_000; i++) {
+                down =
+                        writer.directory(
+                                List.of(
+                                        ManifestEntry.directory(
+                                                new byte[] {'d'}, mode(0755), down)));
+            }
+            piece = commit(sealer, down);
+        }
+        List<String> problems = new ArrayList<>();
+        var check =
+                new RestoredCheck(
+                        jobs.keys, jobs.storage, new JobMonitor((_, _, _) -> {}), problems::add);
+        try {
+            assertThat(jobs.restore(piece, target, false).errors()).isZero();
+            var compared = new FutureTask<>(() -> check.run(piece, target));
+            Thread.ofPlatform().stackSize(256 << 10).start(compared);
+            var _ = compared.get();
+            assertThat(problems).isEmpty();
+        } finally {
+            TreeRemoval.remove(target);
+        }
     }
 
     /** What chattr sets comes last, and a piece of 200 kB ended an agent that kept the whole entries until then. */
