@@ -11,11 +11,19 @@ import java.util.HexFormat;
 /**
  * Looks at a certificate or a public key before the JDK parses it. The JDK follows algorithms within the parameters of algorithms
  * to any depth, before any signature is checked. Each level of ecdsa-with-Specified doubles its work, so a kilobyte takes a thread
- * for ever. Whether the bytes are well-formed is left to the JDK. Pure; its time grows with the length.
+ * for ever. It also rewrites elements of indefinite length, copying all that follows for each. So only strict DER passes: then the
+ * JDK sees the same elements as this class. Pure; its time grows with the length.
  */
 public final class Der {
-    /** Twice what a certificate has, its extensions included. */
-    private static final int MOST_LEVELS = 32;
+    /** Twice what a certificate has around its extensions' values. */
+    private static final int MOST_LEVELS = 16;
+
+    /** Of the fields of a TBSCertificate; algorithms have their parameters below. */
+    private static final int FIELDS = 2;
+
+    private static final int INDEFINITE = 0x80;
+    private static final int CONSTRUCTED = 0x20;
+    private static final int CLASS = 0xc0;
 
     /** Length and content of the object identifier 1.2.840.10045.4.3, which no certificate of RFC 5758 has. */
     private static final String ECDSA_WITH_SPECIFIED =
@@ -37,34 +45,48 @@ public final class Der {
 
     /** @throws CertificateException for what the JDK must not see */
     static void requireCheap(byte[] der) throws CertificateException {
-        if (text(der).contains(ECDSA_WITH_SPECIFIED) || isTooDeep(der, 0, der.length, 0)) {
+        if (!isStrict(der, 0, der.length, 0)
+                || text(der).contains(ECDSA_WITH_SPECIFIED)
+                || mayHideIndefinites(der)) {
             throw new CertificateException(
-                    "Refused a certificate or key: it is nested as no real one is");
+                    "Refused a certificate or key: it is malformed, or nested as no real one is");
         }
     }
 
-    /** Takes the content of every element for elements, as far as they fit: the JDK does not always ask the tag either. */
-    private static boolean isTooDeep(byte[] der, int from, int to, int level) {
-        if (level > MOST_LEVELS) {
-            return true;
-        }
+    /** Whether elements of definite length fill the range exactly, and likewise each that has parts. */
+    private static boolean isStrict(byte[] der, int from, int to, int level) {
         int at = from;
-        while (to - at >= 2) {
-            int first = Byte.toUnsignedInt(der[at + 1]);
-            at += 2;
-            long length = first < 0x80 ? first : first == 0x80 ? to - at : 0;
-            for (int more = first - 0x80; more > 0 && at < to && length < to; more--) {
-                length = length << 8 | Byte.toUnsignedInt(der[at++]);
-            }
-            if (length > to - at) {
+        while (to - at >= 2 && level <= MOST_LEVELS) {
+            int tag = der[at++];
+            int first = Byte.toUnsignedInt(der[at++]);
+            int digits = first - INDEFINITE;
+            if (digits == 0 || digits > Math.min(3, to - at)) {
                 return false;
             }
-            if (isTooDeep(der, at, at + (int) length, level + 1)) {
-                return true;
+            int length = digits < 0 ? first : 0;
+            for (int i = 0; i < digits; i++) {
+                length = length << 8 | Byte.toUnsignedInt(der[at++]);
             }
-            at += (int) length;
+            boolean hasParts = (tag & CONSTRUCTED) != 0;
+            // In parameters, the JDK reads on in a tagged element also where that says it has none.
+            boolean hidesParts = !hasParts && (tag & CLASS) != 0 && level > FIELDS;
+            if (length > to - at
+                    || hidesParts
+                    || (hasParts && !isStrict(der, at, at + length, level + 1))) {
+                return false;
+            }
+            at += length;
         }
-        return false;
+        return at == to;
+    }
+
+    /**
+     * The JDK parses the values of extensions and keys, too. They hold no algorithm, but may hold indefinite lengths: each takes
+     * a byte that by chance is one of 256.
+     */
+    private static boolean mayHideIndefinites(byte[] der) {
+        return text(der).chars().filter(each -> each == INDEFINITE).count()
+                > 128 + der.length / 128;
     }
 
     private static String text(byte[] bytes) {

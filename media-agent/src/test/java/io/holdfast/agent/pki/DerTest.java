@@ -98,6 +98,24 @@ class DerTest {
         }
     }
 
+    /** The JDK shortens 81 03 to 03 within an indefinite length: only then is it the identifier, and are they nested. */
+    @Test
+    void soIsOneThatArisesWhenTheJdkRewritesIt() {
+        StringBuilder fields = new StringBuilder("3080a080028200010200000406020101");
+        for (int level = 64; level > 0; level--) {
+            fields.append("3082%04x06072a8648ce3d048103".formatted(7 + 13 * level));
+        }
+        byte[] bomb =
+                element(0x30, hex(fields + "3082000706052b0e03021a0000"), algorithm(0), NO_BITS);
+        assertThatThrownBy(() -> parse(bomb)).hasMessageContaining(REFUSED);
+    }
+
+    @Test
+    void soAreIndefiniteLengthsWithinAValue() {
+        byte[] value = element(0x04, element(0x30, hex("31800000".repeat(7_000))));
+        assertThatThrownBy(() -> parse(element(0x30, value))).hasMessageContaining(REFUSED);
+    }
+
     @Test
     void andInATicketOrAJoinersKey() throws Exception {
         ByteString none = ByteString.EMPTY;
