@@ -16,9 +16,18 @@ import org.jspecify.annotations.Nullable;
  * before bytes arrive; the handler of TLS may come later.
  */
 final class AfterHandshake extends ChannelInboundHandlerAdapter {
+    /**
+     * All that a dialled agent may say until then: twice what it needs. It names the issuers that it trusts, and parsing
+     * one name can take memory by the square of its length.
+     */
+    static final int MOST_OF_DIALLED = 8 << 10;
+
     private final Function<SSLSession, @Nullable ChannelHandler> shaken;
     private final Handshake handshake = new Handshake();
     private boolean begun;
+
+    /** Who dials may send its first calls with the end of its handshake, so it has no such bound. */
+    private long left = Long.MAX_VALUE;
 
     /** @param shaken answers what is to stand behind TLS from now on, or null */
     AfterHandshake(Function<SSLSession, @Nullable ChannelHandler> shaken) {
@@ -31,7 +40,9 @@ final class AfterHandshake extends ChannelInboundHandlerAdapter {
             begun = true;
             begin(context);
         }
-        if (handshake.goesOn(((ByteBuf) bytes).readableBytes())) {
+        int more = ((ByteBuf) bytes).readableBytes();
+        left -= more;
+        if (left >= 0 && handshake.goesOn(more)) {
             context.fireChannelRead(bytes);
         } else {
             ((ByteBuf) bytes).release();
@@ -42,7 +53,9 @@ final class AfterHandshake extends ChannelInboundHandlerAdapter {
     private void begin(ChannelHandlerContext context) {
         ChannelPipeline pipeline = context.pipeline();
         SslHandler tls = pipeline.get(SslHandler.class);
-        if (!OpenSsl.isAvailable() && !tls.engine().getUseClientMode()) {
+        if (tls.engine().getUseClientMode()) {
+            left = MOST_OF_DIALLED;
+        } else if (!OpenSsl.isAvailable()) {
             Handshake.keepCheap(tls.engine());
         }
         var _ =

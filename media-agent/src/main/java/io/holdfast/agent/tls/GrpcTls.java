@@ -29,6 +29,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
 import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSsl;
 import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSslCertificateException;
+import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSslContextOption;
 import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSslSessionContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
@@ -91,6 +92,9 @@ public final class GrpcTls {
 
     /** Headers of a call, in bytes: nobody here sends more than some hundred. */
     public static final int MAX_HEADER_BYTES = 8 << 10;
+
+    /** The lowest bound that BoringSSL takes; {@link AfterHandshake} says why there is one. */
+    private static final int MAX_HANDSHAKE_MESSAGE_BYTES = 16 << 10;
 
     /** Nobody compresses messages: chunks are compressed already, and 8 KiB from outside would become 8 MiB. */
     private static final DecompressorRegistry UNCOMPRESSED =
@@ -347,6 +351,9 @@ public final class GrpcTls {
             return GrpcSslContexts.configure(
                             builder, OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)
                     .protocols("TLSv1.3")
+                    .option(
+                            OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES,
+                            MAX_HANDSHAKE_MESSAGE_BYTES)
                     .build();
         } catch (SSLException e) {
             throw new IllegalStateException("TLS cannot be set up", e);
