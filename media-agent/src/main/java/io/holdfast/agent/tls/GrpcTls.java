@@ -93,8 +93,8 @@ public final class GrpcTls {
     /** Headers of a call, in bytes: nobody here sends more than some hundred. */
     public static final int MAX_HEADER_BYTES = 8 << 10;
 
-    /** The lowest bound that BoringSSL takes; {@link AfterHandshake} says why there is one. */
-    private static final int MAX_HANDSHAKE_MESSAGE_BYTES = 16 << 10;
+    /** Of one message of a handshake, the lowest bound that BoringSSL takes. Parsing can take memory by the square of it. */
+    public static final int MAX_HANDSHAKE_MESSAGE_BYTES = 16 << 10;
 
     /** Nobody compresses messages: chunks are compressed already, and 8 KiB from outside would become 8 MiB. */
     private static final DecompressorRegistry UNCOMPRESSED =

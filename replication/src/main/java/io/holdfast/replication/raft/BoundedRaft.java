@@ -1,9 +1,13 @@
 package io.holdfast.replication.raft;
 
+import io.holdfast.agent.tls.GrpcTls;
 import io.holdfast.agent.tls.Handshake;
 import io.holdfast.agent.tls.OpenConnections;
 import io.holdfast.agent.tls.PeerIdentity;
+import javax.net.ssl.SSLException;
+import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
+import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiators;
 import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
@@ -11,8 +15,10 @@ import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSslContextOption;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandler;
 import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
 
@@ -26,6 +32,21 @@ final class BoundedRaft implements ProtocolNegotiator {
 
     BoundedRaft(SslContext context) {
         this.tls = InternalProtocolNegotiators.serverTls(context);
+    }
+
+    /** Ratis' TLS for who dials, with the bound of every other channel: a thief may have taken a member's address. */
+    static SslContext dialling(GrpcTlsConfig config) {
+        try {
+            return GrpcSslContexts.configure(SslContextBuilder.forClient())
+                    .keyManager(config.getKeyManager().getKeyManager())
+                    .trustManager(config.getTrustManager().getTrustManager())
+                    .option(
+                            OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES,
+                            GrpcTls.MAX_HANDSHAKE_MESSAGE_BYTES)
+                    .build();
+        } catch (SSLException e) {
+            throw new IllegalStateException("TLS cannot be set up", e);
+        }
     }
 
     @Override

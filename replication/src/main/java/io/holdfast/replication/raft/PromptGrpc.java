@@ -7,10 +7,18 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcFactory;
+import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.grpc.GrpcUtil;
+import org.apache.ratis.grpc.client.GrpcClientRpc;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -19,6 +27,7 @@ import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,7 +59,27 @@ public final class PromptGrpc implements RpcType {
     @Override
     public RpcFactory newFactory(Parameters parameters) {
         TlsMaterial tls = parameters.getNonNull(IDENTITY, TlsMaterial.class);
+        GrpcTlsConfig config = GrpcConfigKeys.TLS.conf(parameters);
         return new GrpcFactory(parameters) {
+            @Override
+            public GrpcServices newRaftServerRpc(RaftServer server) {
+                SslContext serving = GrpcUtil.buildSslContextForServer(config);
+                return GrpcServicesImpl.newBuilder()
+                        .setServer(server)
+                        .setCustomizer(GrpcConfigKeys.Server.servicesCustomizer(parameters))
+                        .setAdminSslContext(serving)
+                        .setClientSslContext(serving)
+                        .setServerSslContextForServer(serving)
+                        .setServerSslContextForClient(BoundedRaft.dialling(config))
+                        .build();
+            }
+
+            @Override
+            public GrpcClientRpc newRaftClientRpc(ClientId id, RaftProperties properties) {
+                SslContext dialling = BoundedRaft.dialling(config);
+                return GrpcClientRpc.create(id, properties, dialling, dialling);
+            }
+
             @Override
             public LogAppender newLogAppender(
                     RaftServer.Division server, LeaderState state, FollowerInfo follower) {
