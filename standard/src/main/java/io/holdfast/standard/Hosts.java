@@ -44,10 +44,10 @@ final class Hosts {
         if (isIpv4(host)) {
             return host;
         }
-        String name = host.toLowerCase(Locale.ROOT);
-        if (name.isEmpty() || name.length() > MAX_NAME) {
+        if (host.isEmpty() || host.length() > MAX_NAME) {
             throw new FormatException(what, text, position, "a host of 1 to 253 characters");
         }
+        String name = host.toLowerCase(Locale.ROOT); // only now that it is short: see Letters
         String[] labels = name.split("\\.", -1);
         int at = position;
         for (String label : labels) {

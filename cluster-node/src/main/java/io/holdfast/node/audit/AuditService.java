@@ -8,13 +8,13 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.replication.state.AuditChain;
 import io.holdfast.standard.AuditEntry;
 import io.holdfast.standard.Deed;
+import io.holdfast.standard.Letters;
 import io.holdfast.standard.NotedDeed;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -100,7 +100,7 @@ final class AuditService implements AuditApi {
 
     private static Predicate<AuditView> fits(AuditFilter filter) {
         String result = filter.result() == null ? null : Deed.Result.ofWord(filter.result()).word();
-        String text = Objects.requireNonNullElse(filter.text(), "").toLowerCase(Locale.ROOT);
+        String text = Objects.requireNonNullElse(filter.text(), "").transform(Letters::lower);
         long since = Objects.requireNonNullElse(filter.since(), 0L);
         return e ->
                 (filter.who() == null || e.who().equals(filter.who()))
@@ -114,7 +114,7 @@ final class AuditService implements AuditApi {
                                         e.detail(),
                                         e.from(),
                                         e.said())
-                                .toLowerCase(Locale.ROOT)
+                                .transform(Letters::lower)
                                 .contains(text);
     }
 

@@ -15,12 +15,12 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Letters;
 import io.holdfast.standard.Source;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -116,14 +116,14 @@ public final class JobRows {
 
     private Predicate<JobRecord> about(Search search, Predicate<UUID> visible) {
         String text =
-                Objects.requireNonNullElse(search.text(), "").strip().toLowerCase(Locale.ROOT);
+                Objects.requireNonNullElse(search.text(), "").strip().transform(Letters::lower);
         Map<UUID, Boolean> seen = new HashMap<>();
         return job ->
                 (search.kind() == null || search.kind().equals(job.kind()))
                         && seen.computeIfAbsent(job.client(), visible::test)
                         && (text.isEmpty()
                                 || (name(job) + " " + job.id() + " " + message(job))
-                                        .toLowerCase(Locale.ROOT)
+                                        .transform(Letters::lower)
                                         .contains(text));
     }
 

@@ -9,6 +9,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
+import io.holdfast.standard.Letters;
 import io.holdfast.standard.Resource;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
@@ -17,7 +18,6 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -200,7 +200,7 @@ public record Account(UUID id, String name, Map<String, String> fields) {
         if (password.matches("(?i)(p[a@]ssw[o0]rd|holdfast|qwerty(uiop)?)+\\d{0,8}!?")) {
             return Optional.of("That password is among the first that anybody would try.");
         }
-        String rest = password.toLowerCase(Locale.ROOT).replace(name, "");
+        String rest = password.transform(Letters::lower).replace(name, "");
         return rest.chars().distinct().count() < 5
                 ? Optional.of(
                         "That password is little more than the name, or a few letters repeated.")

@@ -3,6 +3,7 @@ package io.holdfast.node.people;
 import com.google.common.hash.Hashing;
 import com.google.common.io.BaseEncoding;
 import io.holdfast.node.init.Seal;
+import io.holdfast.standard.Letters;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -101,7 +102,7 @@ public record Factor(Seal seed) {
 
     private static byte[] bare(String code) {
         return code.replaceAll("[\\s-]", "")
-                .toLowerCase(Locale.ROOT)
+                .transform(Letters::lower)
                 .getBytes(StandardCharsets.UTF_8);
     }
 }

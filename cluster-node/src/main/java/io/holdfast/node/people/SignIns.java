@@ -7,13 +7,13 @@ import io.holdfast.node.init.Seal;
 import io.holdfast.node.init.Wallet;
 import io.holdfast.node.people.OpenSessions.Claim;
 import io.holdfast.standard.Deed;
+import io.holdfast.standard.Letters;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
-import java.util.Locale;
 import java.util.Optional;
 
 /** Lets people in and out, and tells the audit log. Asks no other node, and waits for no write. Thread-safe; blocks. */
@@ -81,7 +81,7 @@ public final class SignIns {
         requireRecord();
         String name =
                 com.google.common.base.Ascii.truncate(
-                        typed.strip().toLowerCase(Locale.ROOT), LONGEST_NAME, "");
+                        typed.strip().transform(Letters::lower), LONGEST_NAME, "");
         // A portal must not learn whether a password is an administrator's.
         Optional<Account> account =
                 sessions.register

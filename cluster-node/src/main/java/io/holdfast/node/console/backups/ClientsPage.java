@@ -10,8 +10,8 @@ import io.holdfast.node.console.Clients;
 import io.holdfast.node.console.Visit;
 import io.holdfast.node.console.Words;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Letters;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -64,7 +64,7 @@ public record ClientsPage(
 
     /** Those that the search finds, of {@code critical} ones, those that need {@code attention}, or else all. */
     public List<Client> matching(String show) {
-        String text = query.text("q").strip().toLowerCase(Locale.ROOT);
+        String text = query.text("q").strip().transform(Letters::lower);
         return history.clients().stream()
                 .filter(c -> resources.containsKey(c.name()))
                 .filter(c ->
@@ -90,7 +90,7 @@ public record ClientsPage(
                         client.policy(),
                         view.address().toString(),
                         view.owner())
-                .toLowerCase(Locale.ROOT);
+                .transform(Letters::lower);
     }
 
     /** Those on this page. */
