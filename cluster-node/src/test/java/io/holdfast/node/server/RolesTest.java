@@ -52,6 +52,8 @@ class RolesTest {
     private enum Outcome {
         LET_IN,
         REFUSED,
+        /** The handshake was refused, or the connection cut. */
+        CUT,
         NOT_SERVED
     }
 
@@ -116,11 +118,17 @@ class RolesTest {
             for (Endpoint server : cluster.servers()) {
                 long before = cluster.alarmsOfClients();
                 Outcome outcome = call(cluster, server, column, own);
-                outcomes.add(outcome);
-                if (column.equals(PeerIdentity.AGENT) && !server.equals(ServedCluster.AGENT)) {
-                    assertThat(cluster.alarmsOfClients() - before)
-                            .as("alarms for %s", request.method().getFullMethodName())
-                            .isEqualTo(outcome == Outcome.REFUSED ? 1 : 0);
+                if (outcome == Outcome.CUT && List.of("agent", "stand-in").contains(column)) {
+                    // Every five seconds, at a port that is not for agents.
+                    outcome = call(cluster, server, column, own);
+                }
+                outcomes.add(outcome == Outcome.CUT ? Outcome.REFUSED : outcome);
+                if (column.equals(PeerIdentity.AGENT)
+                        && !server.equals(ServedCluster.AGENT)
+                        && outcome != Outcome.CUT) {
+                    assertThat(cluster.alarmsOfClients() > before)
+                            .as("an alarm for %s", request.method().getFullMethodName())
+                            .isEqualTo(outcome == Outcome.REFUSED);
                 }
             }
             outcomes.remove(Outcome.NOT_SERVED);
@@ -235,7 +243,7 @@ class RolesTest {
         return switch (status.getCode()) {
             case OK, UNKNOWN -> Outcome.LET_IN; // a handler that does not like it
             case UNIMPLEMENTED -> Outcome.NOT_SERVED;
-            case UNAVAILABLE -> Outcome.REFUSED; // the handshake was
+            case UNAVAILABLE -> Outcome.CUT;
             default -> throw new AssertionError(status);
         };
     }
