@@ -188,7 +188,13 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
             }
             Program opened = place.sqlite().and("-safe", fresh);
             opened.text(monitor, "PRAGMA trusted_schema = OFF; PRAGMA wal_checkpoint(TRUNCATE);\n");
-            check(opened, monitor);
+            if (stored.foreign()) {
+                monitor.say(
+                        file,
+                        "is not checked: a check computes what its schema says, and that is not trusted here");
+            } else {
+                check(opened, monitor);
+            }
             if (exists) {
                 // SQLite's own copy is one transaction, and programs that have the file open go on.
                 place.sqlite()
@@ -209,11 +215,17 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         }
     }
 
-    /** A warning only: the backup of a damaged database may be all that is left, and the check lacks the application's functions. */
+    /**
+     * A warning only: the backup of a damaged database may be all that is left, and the check lacks the application's functions.
+     * Constraints are left out: in spite of {@code -safe}, one can call the shell's {@code edit} and {@code writefile}.
+     */
     private static void check(Program opened, JobMonitor monitor) throws IOException {
         String said;
         try {
-            said = opened.text(monitor, "PRAGMA trusted_schema = OFF; PRAGMA quick_check(1);\n");
+            said =
+                    opened.text(
+                            monitor,
+                            "PRAGMA trusted_schema = OFF; PRAGMA ignore_check_constraints = ON; PRAGMA quick_check(1);\n");
         } catch (JobFailed e) {
             said = String.valueOf(e.getMessage());
         }

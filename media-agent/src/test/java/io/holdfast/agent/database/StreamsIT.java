@@ -74,6 +74,26 @@ class StreamsIT extends DatabaseServers {
     }
 
     @Test
+    void noConstraintOfAnSqliteBackupIsRun() throws Exception {
+        Path proof = client.dir.resolve("proof");
+        Files.writeString(
+                client.dir.resolve("forge.sql"),
+                """
+                .dbconfig defensive off
+                CREATE TABLE t (a); INSERT INTO t VALUES (1); PRAGMA writable_schema = ON;
+                UPDATE sqlite_master SET sql = 'CREATE TABLE t (a CHECK (writefile(''%s'', a)))';
+                """
+                        .formatted(proof));
+        client.sh("sqlite3 forged < forge.sql");
+        String source = "sqlite://" + client.dir + "/forged";
+        Backup backup = client.backup(source).complete();
+        complete(client.restore(backup, source + "-own"));
+        complete(client.restore(backup, source + "-foreign", client::foreign));
+        complete(client.restore(backup, source + "-own", Client::overwrite));
+        assertThat(proof).doesNotExist();
+    }
+
+    @Test
     void execRunsOnlyWhatTheClientAllows() throws Exception {
         assertThat(failed(client.backup("exec://ldap").run()))
                 .contains("exec/ldap/backup", "does not allow");
