@@ -3,6 +3,7 @@ package io.holdfast.node.service;
 import io.holdfast.node.jobs.Scheduler;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.view.Needs.Fact;
+import io.holdfast.replication.state.Awaited;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Endpoint;
@@ -139,12 +140,15 @@ public final class AgentWatch implements AutoCloseable {
         }
     }
 
-    /** The address of a client's agent, if it has been backed up, and is to be again from this site. */
+    /** The address of a client's agent, if it has been backed up, was not revoked since, and is to be backed up again from this site. */
     private Optional<Endpoint> watched(RecordView lookup, UUID id) {
         ClusterState state = lookup.state();
         return lookup.client(id)
-                .filter(client ->
-                        state.epoch().site() == site && state.backedMicros(id).isPresent())
+                .filter(client -> state.epoch().site() == site)
+                .filter(_ ->
+                        state.backedMicros(id)
+                                .filter(last -> !new Awaited(state).isRevokedSince(id, last))
+                                .isPresent())
                 .filter(client -> RecordView.unbacked(client.view(), site).isEmpty())
                 .filter(client -> Scheduler.schedule(lookup, client).isPresent())
                 .flatMap(client -> lookup.at(client.view().address(), site));

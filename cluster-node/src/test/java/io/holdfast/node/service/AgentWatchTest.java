@@ -69,6 +69,14 @@ class AgentWatchTest {
     }
 
     @Test
+    void nobodyIsToldToStartARevokedAgent() {
+        cluster.complete(cluster.backup(TestCluster.CRIT, 1));
+        assertThat(after(5)).hasSize(1);
+        cluster.apply(cluster.revocation(TestCluster.CRIT));
+        assertThat(after(0)).isEmpty();
+    }
+
+    @Test
     void aRoundCostsTheSameWithManyClientsAndAllHaveTheirTurn() {
         int many = 4 * AgentWatch.KNOCKS;
         for (int n = 0; n < many; n++) {
