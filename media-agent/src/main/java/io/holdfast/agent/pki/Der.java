@@ -15,6 +15,9 @@ import java.util.HexFormat;
  * JDK sees the same elements as this class. Pure; its time grows with the length.
  */
 public final class Der {
+    /** As much as one message of a handshake may have. */
+    private static final int MOST_BYTES = 16 << 10;
+
     /** Twice what a certificate has around its extensions' values. */
     private static final int MOST_LEVELS = 16;
 
@@ -24,6 +27,9 @@ public final class Der {
     private static final int INDEFINITE = 0x80;
     private static final int CONSTRUCTED = 0x20;
     private static final int CLASS = 0xc0;
+    private static final int LONG_TAG = 0x1f;
+    static final int SEQUENCE = 0x30;
+    private static final int SET = 0x31;
 
     /** Length and content of the object identifier 1.2.840.10045.4.3, which no certificate of RFC 5758 has. */
     private static final String ECDSA_WITH_SPECIFIED =
@@ -45,22 +51,23 @@ public final class Der {
 
     /** @throws CertificateException for what the JDK must not see */
     static void requireCheap(byte[] der) throws CertificateException {
-        if (!isStrict(der, 0, der.length, 0)
+        if (der.length > MOST_BYTES
+                || !isStrict(der, 0, der.length, 0)
                 || text(der).contains(ECDSA_WITH_SPECIFIED)
                 || mayHideIndefinites(der)) {
             throw new CertificateException(
-                    "Refused a certificate or key: it is malformed, or nested as no real one is");
+                    "Refused a certificate or key: it is malformed, over 16 KiB, or nested as no real one is");
         }
     }
 
-    /** Whether elements of definite length fill the range exactly, and likewise each that has parts. */
+    /** Whether elements of definite length, in its shortest form, fill the range exactly, and likewise each that has parts. */
     private static boolean isStrict(byte[] der, int from, int to, int level) {
         int at = from;
         while (to - at >= 2 && level <= MOST_LEVELS) {
             int tag = der[at++];
             int first = Byte.toUnsignedInt(der[at++]);
             int digits = first - INDEFINITE;
-            if (digits == 0 || digits > Math.min(3, to - at)) {
+            if ((tag & LONG_TAG) == LONG_TAG || digits == 0 || digits > Math.min(2, to - at)) {
                 return false;
             }
             int length = digits < 0 ? first : 0;
@@ -70,7 +77,11 @@ public final class Der {
             boolean hasParts = (tag & CONSTRUCTED) != 0;
             // In parameters, the JDK reads on in a tagged element also where that says it has none.
             boolean hidesParts = !hasParts && (tag & CLASS) != 0 && level > FIELDS;
+            boolean splitString = hasParts && (tag & CLASS) == 0 && tag != SEQUENCE && tag != SET;
+            boolean padded = digits > 0 && length < (digits == 1 ? 0x80 : 0x100);
             if (length > to - at
+                    || padded
+                    || splitString
                     || hidesParts
                     || (hasParts && !isStrict(der, at, at + length, level + 1))) {
                 return false;

@@ -29,7 +29,6 @@ import org.jspecify.annotations.Nullable;
 public final class ScreenedCertificates extends CertificateFactorySpi {
     private static final String NAME = "Holdfast";
     private static final String TYPE = "X.509";
-    private static final int SEQUENCE = 0x30;
     private static final String DASHES = "-----";
 
     private final CertificateFactory jdk;
@@ -86,7 +85,7 @@ public final class ScreenedCertificates extends CertificateFactorySpi {
     private static @Nullable InputStream next(InputStream in) throws CertificateException {
         try {
             int first = in.read();
-            if (first == SEQUENCE) {
+            if (first == Der.SEQUENCE) {
                 return sequence(in);
             }
             StringBuilder text = new StringBuilder().append((char) first);
@@ -100,7 +99,7 @@ public final class ScreenedCertificates extends CertificateFactorySpi {
             String body = text.substring(0, text.lastIndexOf(DASHES));
             var _ = readThrough("\n", in, text);
             InputStream der = new ByteArrayInputStream(Base64.getMimeDecoder().decode(body));
-            if (der.read() != SEQUENCE) {
+            if (der.read() != Der.SEQUENCE) {
                 throw new CertificateException("A block of PEM holds no certificate");
             }
             return sequence(der);
@@ -123,12 +122,13 @@ public final class ScreenedCertificates extends CertificateFactorySpi {
     /** The element whose tag was just read. */
     private static InputStream sequence(InputStream in) throws IOException, CertificateException {
         int first = in.read();
-        if (first < 0 || first == 0x80 || first > 0x83) {
-            throw new CertificateException("A certificate has no length that DER allows");
+        if (first < 0 || first == 0x80 || first > 0x82) {
+            throw new CertificateException(
+                    "A certificate has no definite length, or is far too long");
         }
         byte[] more = in.readNBytes(Math.max(0, first - 0x80));
         ByteArrayOutputStream whole = new ByteArrayOutputStream();
-        whole.write(SEQUENCE);
+        whole.write(Der.SEQUENCE);
         whole.write(first);
         whole.write(more);
         whole.write(in.readNBytes(first < 0x80 ? first : new BigInteger(1, more).intValue()));

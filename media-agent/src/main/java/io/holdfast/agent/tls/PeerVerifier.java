@@ -23,6 +23,9 @@ import java.util.UUID;
  * apart, on every call, so that an expired member of the cluster can be told so.
  */
 final class PeerVerifier {
+    /** To compare two names, the JDK normalises them, in a time that grows with the square of their length. */
+    private static final int MOST_NAME_BYTES = 512;
+
     private final X509Certificate root;
     private final UUID cluster;
 
@@ -154,6 +157,16 @@ final class PeerVerifier {
             bytes += certificate.getEncoded().length;
         }
         TlsMaterial.requireSmallChain(bytes);
+        for (X509Certificate certificate : presented) {
+            if (certificate.getIssuerX500Principal().getEncoded().length > MOST_NAME_BYTES
+                    || certificate.getSubjectX500Principal().getEncoded().length
+                            > MOST_NAME_BYTES) {
+                throw new CertificateException(
+                        "Refused a certificate with a name of more than "
+                                + MOST_NAME_BYTES
+                                + " bytes");
+            }
+        }
     }
 
     /** @throws CertificateException when an issuer has certified what it may not */

@@ -90,7 +90,7 @@ class DerTest {
     @Test
     void soIsOneThatWouldOverflowTheStack() throws Exception {
         byte[] pss = algorithm(0);
-        for (int i = 0; i < 1000; i++) {
+        for (int i = 0; i < 600; i++) {
             pss = element(0x30, hex("06092a864886f70d01010a"), element(0x30, element(0x80, pss)));
         }
         for (byte[] deep : List.of(signedWith(pss), signedWith(hex("3080".repeat(1000))))) {
@@ -112,8 +112,18 @@ class DerTest {
 
     @Test
     void soAreIndefiniteLengthsWithinAValue() {
-        byte[] value = element(0x04, element(0x30, hex("31800000".repeat(7_000))));
+        byte[] value = element(0x04, element(0x30, hex("31800000".repeat(3_000))));
         assertThatThrownBy(() -> parse(element(0x30, value))).hasMessageContaining(REFUSED);
+    }
+
+    @Test
+    void soIsWhatOnlyBerAllowsAndWhatIsLong() {
+        byte[] splitString = element(0x24, element(0x04, hex("31")), element(0x04, hex("80")));
+        byte[] tooLong = element(0x04, new byte[16 << 10]);
+        for (byte[] odd :
+                List.of(splitString, hex("04810100"), hex("0482000100"), hex("1f0100"), tooLong)) {
+            assertThatThrownBy(() -> parse(element(0x30, odd))).hasMessageContaining(REFUSED);
+        }
     }
 
     @Test
