@@ -129,7 +129,7 @@ final class Connections
         guest(channel).ifPresent(guest -> guest.floods(""));
     }
 
-    private static Optional<Doorman.Guest> guest(Channel channel) {
+    static Optional<Doorman.Guest> guest(Channel channel) {
         return Optional.ofNullable(channel.attr(GUEST).get());
     }
 

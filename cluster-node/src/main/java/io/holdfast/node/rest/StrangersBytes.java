@@ -24,7 +24,8 @@ final class StrangersBytes {
     void bound(ChannelPipeline pipeline) {
         SslHandler tls = pipeline.get(SslHandler.class);
         Handshake.keepCheap(tls.engine());
-        ChannelHandler counter = counter();
+        ChannelHandler counter =
+                counter(Handshake.accepted(Connections.guest(pipeline.channel()).orElse(null)));
         pipeline.addFirst(counter);
         tls.handshakeFuture()
                 .addListener(shaken -> {
@@ -35,9 +36,8 @@ final class StrangersBytes {
     }
 
     /** What it has let through counts until it is removed. */
-    private ChannelHandler counter() {
+    private ChannelHandler counter(Handshake handshake) {
         return new ChannelInboundHandlerAdapter() {
-            private final Handshake handshake = new Handshake();
             private long own;
 
             @Override
@@ -45,11 +45,10 @@ final class StrangersBytes {
                 ByteBuf read = (ByteBuf) message;
                 own += read.readableBytes();
                 if ((all.addAndGet(read.readableBytes()) > OF_ALL && own > USUAL)
-                        || !handshake.goesOn(read.readableBytes())) {
+                        || !handshake.read(
+                                read.readableBytes(), () -> context.fireChannelRead(read))) {
                     read.release();
                     var _ = context.close();
-                } else {
-                    context.fireChannelRead(read);
                 }
             }
 

@@ -16,21 +16,13 @@ import org.jspecify.annotations.Nullable;
  * before bytes arrive; the handler of TLS may come later.
  */
 final class AfterHandshake extends ChannelInboundHandlerAdapter {
-    /**
-     * All that a dialled agent may say until then: twice what it needs. It names the issuers that it trusts, and parsing
-     * one name can take memory by the square of its length.
-     */
-    static final int MOST_OF_DIALLED = 8 << 10;
-
     private final Function<SSLSession, @Nullable ChannelHandler> shaken;
-    private final Handshake handshake = new Handshake();
+    private final Handshake handshake;
     private boolean begun;
 
-    /** Who dials may send its first calls with the end of its handshake, so it has no such bound. */
-    private long left = Long.MAX_VALUE;
-
     /** @param shaken answers what is to stand behind TLS from now on, or null */
-    AfterHandshake(Function<SSLSession, @Nullable ChannelHandler> shaken) {
+    AfterHandshake(Handshake handshake, Function<SSLSession, @Nullable ChannelHandler> shaken) {
+        this.handshake = handshake;
         this.shaken = shaken;
     }
 
@@ -41,10 +33,7 @@ final class AfterHandshake extends ChannelInboundHandlerAdapter {
             begin(context);
         }
         int more = ((ByteBuf) bytes).readableBytes();
-        left -= more;
-        if (left >= 0 && handshake.goesOn(more)) {
-            context.fireChannelRead(bytes);
-        } else {
+        if (!handshake.read(more, () -> context.fireChannelRead(bytes))) {
             ((ByteBuf) bytes).release();
             var _ = context.close();
         }
@@ -53,9 +42,7 @@ final class AfterHandshake extends ChannelInboundHandlerAdapter {
     private void begin(ChannelHandlerContext context) {
         ChannelPipeline pipeline = context.pipeline();
         SslHandler tls = pipeline.get(SslHandler.class);
-        if (tls.engine().getUseClientMode()) {
-            left = MOST_OF_DIALLED;
-        } else if (!OpenSsl.isAvailable()) {
+        if (!tls.engine().getUseClientMode() && !OpenSsl.isAvailable()) {
             Handshake.keepCheap(tls.engine());
         }
         var _ =

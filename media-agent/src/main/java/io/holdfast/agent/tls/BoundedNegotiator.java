@@ -64,29 +64,31 @@ final class BoundedNegotiator implements ProtocolNegotiator {
                                         cut(channel);
                                     });
                     var _ = channel.closeFuture().addListener(_ -> connection.closed());
-                    return new AfterHandshake(session -> {
-                        PeerIdentity peer = connection.shaken(session);
-                        boolean lets = judge.lets(session);
-                        boolean welcome = lets && roles.contains(peer.role());
-                        if (!lets || (!welcome && peer.role().equals(PeerIdentity.AGENT))) {
-                            var _ =
-                                    channel.eventLoop()
-                                            .schedule(
-                                                    () -> {
-                                                        cut(channel);
-                                                    },
-                                                    REFUSAL_SECONDS,
-                                                    TimeUnit.SECONDS);
-                        }
-                        cutWhenRevoked(channel, session, judge);
-                        Doorman.Guest guest = channel.attr(ServerLoops.GUEST).get();
-                        if (welcome) {
-                            guest.proven(peer);
-                        } else {
-                            guest.refused(peer.uri());
-                        }
-                        return letIn(peer, channel, http, welcome, guest);
-                    });
+                    Doorman.Guest guest = channel.attr(ServerLoops.GUEST).get();
+                    return new AfterHandshake(
+                            Handshake.accepted(guest),
+                            session -> {
+                                PeerIdentity peer = connection.shaken(session);
+                                boolean lets = judge.lets(session);
+                                boolean welcome = lets && roles.contains(peer.role());
+                                if (!lets || (!welcome && peer.role().equals(PeerIdentity.AGENT))) {
+                                    var _ =
+                                            channel.eventLoop()
+                                                    .schedule(
+                                                            () -> {
+                                                                cut(channel);
+                                                            },
+                                                            REFUSAL_SECONDS,
+                                                            TimeUnit.SECONDS);
+                                }
+                                cutWhenRevoked(channel, session, judge);
+                                if (welcome) {
+                                    guest.proven(peer);
+                                } else {
+                                    guest.refused(peer.uri());
+                                }
+                                return letIn(peer, channel, http, welcome, guest);
+                            });
                 });
     }
 
@@ -159,22 +161,25 @@ final class BoundedNegotiator implements ProtocolNegotiator {
         return new BoundedNegotiator(
                 InternalProtocolNegotiators.tls(context, null, null),
                 (channel, http) ->
-                        new AfterHandshake(_ -> {
-                            makeRoom(agent, open, channel);
-                            KnownAddresses.OF_PROCESS.add(
-                                    agent, Source.of(channel.remoteAddress()));
-                            http.addListener(new BoundedStreams(agent, kept, channel));
-                            FrameBuffers frames = new FrameBuffers(agent, kept, http).ofAnswers();
-                            channel.pipeline()
-                                    .addFirst(
-                                            new Crumbs(
-                                                    frames,
-                                                    kept.crumbs(),
-                                                    true,
-                                                    () -> slowed(agent)));
-                            channel.pipeline().addLast(frames.unsent(channel));
-                            return frames;
-                        }));
+                        new AfterHandshake(
+                                Handshake.withDialledAgent(),
+                                _ -> {
+                                    makeRoom(agent, open, channel);
+                                    KnownAddresses.OF_PROCESS.add(
+                                            agent, Source.of(channel.remoteAddress()));
+                                    http.addListener(new BoundedStreams(agent, kept, channel));
+                                    FrameBuffers frames =
+                                            new FrameBuffers(agent, kept, http).ofAnswers();
+                                    channel.pipeline()
+                                            .addFirst(
+                                                    new Crumbs(
+                                                            frames,
+                                                            kept.crumbs(),
+                                                            true,
+                                                            () -> slowed(agent)));
+                                    channel.pipeline().addLast(frames.unsent(channel));
+                                    return frames;
+                                }));
     }
 
     private static void slowed(String agent) {

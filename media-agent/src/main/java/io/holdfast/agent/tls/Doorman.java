@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
@@ -28,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * what comes to nothing is paced. Those of one agent or person beyond {@value #OF_PEER_A_SECOND} a second count as nothing, too.
  *
  * <p>Who finds no turn waits, unread, in a {@link WaitingLine}: {@link KnownAddresses} take turns with all others, and
- * those by network and then by address. Thread-safe.
+ * those by network and then by address. Handshakes that take unusually long are bounded by {@link CostlyHandshakes}, too. Thread-safe.
  */
 public final class Doorman implements AutoCloseable {
     /** Turns that a port has when nobody has come for a while. */
@@ -50,6 +51,8 @@ public final class Doorman implements AutoCloseable {
     private final ObjLongConsumer<Runnable> later;
     private final Rate turns;
     private final Waste waste;
+    private final CostlyHandshakes costly;
+    private final AtomicLong guests = new AtomicLong();
     private final WaitingLine<Guest> line = new WaitingLine<>();
     private final SequencedMap<String, Rate> ofPeer = new LinkedHashMap<>();
     private boolean wakes;
@@ -68,6 +71,7 @@ public final class Doorman implements AutoCloseable {
         this.later = later;
         this.turns = new Rate(AT_ONCE, A_SECOND, nanoClock.getAsLong());
         this.waste = new Waste(port, nanoClock.getAsLong());
+        this.costly = new CostlyHandshakes(nanoClock.getAsLong());
     }
 
     /**
@@ -173,7 +177,12 @@ public final class Doorman implements AutoCloseable {
         private final Consumer<Guest> enter;
         private final Runnable turnAway;
         private final long came = nanoClock.getAsLong();
+        private final long number = guests.incrementAndGet();
         private boolean judged;
+        private boolean honest;
+
+        /** The processor time of its handshake beyond the usual, in nanoseconds; negative while it has taken less. */
+        private long excess = -CostlyHandshakes.USUAL;
 
         private Guest(Source from, Consumer<Guest> enter, Runnable turnAway) {
             this.from = from;
@@ -183,6 +192,28 @@ public final class Doorman implements AutoCloseable {
                             : List.of("unknown", from.wider(), from.network(), from.address());
             this.enter = enter;
             this.turnAway = turnAway;
+        }
+
+        /** Whether more of its handshake may be read. If not, its address is named as a flood. */
+        boolean isRead() {
+            synchronized (Doorman.this) {
+                if (costly.reads(from, number, nanoClock.getAsLong())) {
+                    return true;
+                }
+            }
+            floods("");
+            return false;
+        }
+
+        /** Its handshake has taken so many more nanoseconds of a processor. */
+        void took(long nanos) {
+            synchronized (Doorman.this) {
+                excess += nanos;
+                long more = Math.min(nanos, excess);
+                if (!honest && more > 0) {
+                    costly.charge(from, number, more, nanoClock.getAsLong());
+                }
+            }
         }
 
         /** It has shown a certificate that is good here. Servers act for many, and may come as often as they like. */
@@ -200,6 +231,8 @@ public final class Doorman implements AutoCloseable {
                 long now = nanoClock.getAsLong();
                 if (!judged && (server || rateOf(who, now).take(now))) {
                     judged = true;
+                    honest = true;
+                    costly.forgive(from, number, Math.max(0, excess));
                     known.add(who, from);
                     if (line.size() == 0) {
                         giveBack();

@@ -44,7 +44,8 @@ final class FrameBuffers extends ChannelDuplexHandler {
     private static final Complaints COMPLAINTS =
             new Complaints(LoggerFactory.getLogger(FrameBuffers.class), System::nanoTime);
 
-    private static final LongSupplier THREAD_NANOS =
+    /** The processor time of the calling thread. */
+    static final LongSupplier THREAD_NANOS =
             ManagementFactory.getThreadMXBean()::getCurrentThreadCpuTime;
 
     private static final int PREFACE_BYTES = 24;

@@ -20,7 +20,9 @@ class AfterHandshakeTest {
         int[] passed = {0};
         EmbeddedChannel channel =
                 new EmbeddedChannel(
-                        new AfterHandshake(_ -> null),
+                        new AfterHandshake(
+                                dials ? Handshake.withDialledAgent() : Handshake.accepted(null),
+                                _ -> null),
                         new SimpleChannelInboundHandler<ByteBuf>() {
                             @Override
                             protected void channelRead0(

@@ -103,6 +103,66 @@ class DoormanTest {
         return Doorman.AT_ONCE + 20 * aSecond;
     }
 
+    /** Sends a hello of that cost after a while, and then does something, if it is read. */
+    private Consumer<Doorman.Guest> greets(
+            int afterMillis, int costMillis, Consumer<Doorman.Guest> then) {
+        return guest ->
+                later(
+                        () -> {
+                            if (guest.isRead()) {
+                                guest.took(costMillis * MILLI);
+                                then.accept(guest);
+                            }
+                            guest.closed();
+                        },
+                        afterMillis * MILLI);
+    }
+
+    @Test
+    void fewHellosThatCostMuchAreBoundedAndNamed() {
+        List<Doorman.Guest> read = new ArrayList<>();
+        var _ = new Visitors(0, 0, 200, _ -> "10.1.2.3", _ -> greets(1_000, 1_000, read::add));
+        var _ = new Visitors(0, 60_000, 360, _ -> "10.1.2.3", _ -> greets(0, 1_000, read::add));
+        List<Boolean> wentOn = new ArrayList<>();
+        Consumer<Doorman.Guest> cold =
+                guest -> {
+                    wentOn.add(guest.isRead());
+                    guest.proven("agent/good");
+                };
+        var _ = new Visitors(2_000, 50_000, 20, _ -> "10.1.2.4", _ -> greets(0, 200, cold));
+        run();
+        assertThat(read).as("five seconds, and a tenth of a minute").hasSizeBetween(10, 13);
+        assertThat(wentOn).hasSize(20).containsOnly(true);
+        assertThat(doorman.flood()).contains(new Flood(6543, "10.1.2.3", ""));
+    }
+
+    @Test
+    void aCrowdAtASlowNodeIsNoSuchFlood() {
+        var _ =
+                new Visitors(
+                        0,
+                        10_000,
+                        1_000,
+                        _ -> "10.1.2.3",
+                        n -> greets(0, 100, guest -> guest.proven("agent/" + n)));
+        run();
+        assertThat(doorman.flood()).isEmpty();
+    }
+
+    @Test
+    void aHandshakeIsChargedWhatItTakes() {
+        Consumer<Doorman.Guest> works =
+                guest -> {
+                    guest.took(CostlyHandshakes.AT_ONCE + CostlyHandshakes.USUAL);
+                    assertThat(Handshake.accepted(guest).read(1, TestPki::new)).isTrue();
+                };
+        Consumer<Doorman.Guest> next =
+                guest -> assertThat(Handshake.accepted(guest).read(1, () -> {})).isFalse();
+        Visitors two = new Visitors(0, 0, 2, _ -> "10.1.2.3", n -> n == 0 ? works : next);
+        run();
+        assertThat(two.in).isEqualTo(2);
+    }
+
     @Test
     void aFloodIsPacedAndNamedAndItsNeighbourGetsIn() {
         Visitors thief = flood(_ -> "10.1.2.3");

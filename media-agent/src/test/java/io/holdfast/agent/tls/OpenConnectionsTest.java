@@ -174,12 +174,12 @@ class OpenConnectionsTest {
 
     @Test
     void aHandshakeWithoutEndIsCut() {
-        Handshake handshake = new Handshake();
-        assertThat(handshake.goesOn(2048)).isTrue();
-        assertThat(handshake.goesOn(64 << 10)).as("with the first call behind it").isTrue();
-        assertThat(handshake.goesOn(1)).isFalse();
-        Handshake drip = new Handshake();
-        assertThat(IntStream.range(0, 1000).filter(_ -> drip.goesOn(1)).count())
+        Handshake handshake = Handshake.accepted(null);
+        assertThat(handshake.read(2048, () -> {})).isTrue();
+        assertThat(handshake.read(64 << 10, () -> {})).as("with the first call behind it").isTrue();
+        assertThat(handshake.read(1, () -> {})).isFalse();
+        Handshake drip = Handshake.accepted(null);
+        assertThat(IntStream.range(0, 1000).filter(_ -> drip.read(1, () -> {})).count())
                 .isBetween(100L, 300L);
     }
 

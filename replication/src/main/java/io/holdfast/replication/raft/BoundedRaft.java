@@ -1,5 +1,6 @@
 package io.holdfast.replication.raft;
 
+import io.holdfast.agent.tls.Doorman;
 import io.holdfast.agent.tls.GrpcTls;
 import io.holdfast.agent.tls.Handshake;
 import io.holdfast.agent.tls.OpenConnections;
@@ -38,6 +39,7 @@ final class BoundedRaft implements ProtocolNegotiator {
     static SslContext dialling(GrpcTlsConfig config) {
         try {
             return GrpcSslContexts.configure(SslContextBuilder.forClient())
+                    .protocols("TLSv1.3")
                     .keyManager(config.getKeyManager().getKeyManager())
                     .trustManager(config.getTrustManager().getTrustManager())
                     .option(
@@ -70,7 +72,8 @@ final class BoundedRaft implements ProtocolNegotiator {
                                     var _ = first == null ? channel.close() : first.close();
                                 });
                 var _ = channel.closeFuture().addListener(_ -> met.closed());
-                channel.pipeline().addFirst(new FirstBytes(met));
+                channel.pipeline()
+                        .addFirst(new FirstBytes(met, channel.attr(RaftLoops.GUEST).get()));
                 channel.pipeline().replace(this, null, negotiation);
             }
         };
@@ -84,11 +87,14 @@ final class BoundedRaft implements ProtocolNegotiator {
     /** Waits for the end of the handshake, whose handler is there when bytes arrive. */
     private static final class FirstBytes extends ChannelInboundHandlerAdapter {
         private final OpenConnections.Connection met;
-        private final Handshake handshake = new Handshake();
+        private final Doorman.Guest guest;
+        private final Handshake handshake;
         private boolean begun;
 
-        FirstBytes(OpenConnections.Connection met) {
+        FirstBytes(OpenConnections.Connection met, Doorman.Guest guest) {
             this.met = met;
+            this.guest = guest;
+            this.handshake = Handshake.accepted(guest);
         }
 
         @Override
@@ -97,9 +103,8 @@ final class BoundedRaft implements ProtocolNegotiator {
                 begun = true;
                 begin(context.channel());
             }
-            if (handshake.goesOn(((ByteBuf) bytes).readableBytes())) {
-                context.fireChannelRead(bytes);
-            } else {
+            int more = ((ByteBuf) bytes).readableBytes();
+            if (!handshake.read(more, () -> context.fireChannelRead(bytes))) {
                 ((ByteBuf) bytes).release();
                 var _ = context.close();
             }
@@ -116,7 +121,7 @@ final class BoundedRaft implements ProtocolNegotiator {
                                 if (shaken.isSuccess()) {
                                     channel.pipeline().remove(this);
                                     PeerIdentity peer = met.shaken(tls.engine().getSession());
-                                    channel.attr(RaftLoops.GUEST).get().proven(peer);
+                                    guest.proven(peer);
                                 }
                             });
         }
