@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -636,8 +637,7 @@ class LayeringTest {
                 .check(product);
     }
 
-    @Test
-    void aLongClassSaysWhyItIsOne() throws IOException {
+    private static List<Path> sources() throws IOException {
         List<Path> sources = new ArrayList<>();
         try (Stream<Path> modules = Files.list(Path.of(".."))) {
             for (Path main :
@@ -650,8 +650,28 @@ class LayeringTest {
             }
         }
         assertThat(sources).hasSizeGreaterThan(100);
+        return sources;
+    }
+
+    /** Nobody can tell at a glance which text a thief has chosen. The name of an enum's constant is none. */
+    @Test
+    void noTextIsLoweredOrNormalisedInQuadraticTime() throws IOException {
+        Pattern slow =
+                Pattern.compile(
+                        "(?<!name\\(\\)|Ascii|Character)(\\.|::)toLowerCase|Normalizer\\.normalize");
+        for (Path source : sources()) {
+            if (!source.endsWith("standard/Letters.java")) {
+                assertThat(slow.matcher(Files.readString(source).replaceAll("\\s", "")).find())
+                        .as("%s does without Letters", source)
+                        .isFalse();
+            }
+        }
+    }
+
+    @Test
+    void aLongClassSaysWhyItIsOne() throws IOException {
         List<Path> unexplained = new ArrayList<>();
-        for (Path source : sources) {
+        for (Path source : sources()) {
             String text = Files.readString(source);
             if (text.lines().count() > 700 && !text.contains("<p>Longer than 700 lines because")) {
                 unexplained.add(source);

@@ -2,12 +2,12 @@ package io.holdfast.objectstore;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.holdfast.standard.Letters;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -39,7 +39,7 @@ record KeyFile(Path file) implements AwsCredentialsProvider {
         try (InputStream in = Files.newInputStream(file)) {
             Matcher line = LINE.matcher(new String(in.readNBytes(MAX_BYTES), ISO_8859_1));
             while (line.find()) {
-                if (values.put(line.group(1).toLowerCase(Locale.ROOT), line.group(2)) != null) {
+                if (values.put(Letters.lower(line.group(1)), line.group(2)) != null) {
                     throw new Unreadable(file, "it has several keys; keep one in it");
                 }
             }

@@ -74,7 +74,7 @@ public record AlertResource(
                                 ? to.startsWith(place)
                                         && URL_REST.matcher(to.substring(place.length())).matches()
                                 : ADDRESS.matcher(to).matches()
-                                        && to.toLowerCase(Locale.ROOT).endsWith("@" + place))
+                                        && Letters.lower(to).endsWith("@" + place))
                 .findFirst();
     }
 

@@ -7,7 +7,6 @@ import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
 import java.time.zone.ZoneOffsetTransition;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * When a job starts: five fields as cron reads them, {@code minute hour day-of-month month
@@ -167,7 +166,7 @@ public final class CronSchedule {
 
     private static int number(String text, int from, int to, int min, int max, List<String> names) {
         String word = text.substring(from, to);
-        int name = names.indexOf(word.toLowerCase(Locale.ROOT));
+        int name = names.indexOf(Letters.lower(word));
         if (name >= 0) {
             return name + min;
         }

@@ -1,6 +1,5 @@
 package io.holdfast.standard;
 
-import java.util.Locale;
 import java.util.regex.Pattern;
 
 /** Canonical forms of IPv4 addresses, IPv6 addresses and host names; no look-up is ever made. */
@@ -47,7 +46,7 @@ final class Hosts {
         if (host.isEmpty() || host.length() > MAX_NAME) {
             throw new FormatException(what, text, position, "a host of 1 to 253 characters");
         }
-        String name = host.toLowerCase(Locale.ROOT); // only now that it is short: see Letters
+        String name = Letters.lower(host);
         String[] labels = name.split("\\.", -1);
         int at = position;
         for (String label : labels) {

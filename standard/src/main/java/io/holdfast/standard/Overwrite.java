@@ -53,7 +53,7 @@ public enum Overwrite {
     /** Reads {@link #word}. @throws FormatException naming those that there are */
     public static Overwrite ofWord(String word) {
         return Arrays.stream(values())
-                .filter(one -> one.word().equals(word.toLowerCase(Locale.ROOT)))
+                .filter(one -> one.word().equals(Letters.lower(word)))
                 .findFirst()
                 .orElseThrow(() ->
                         new FormatException(

@@ -19,6 +19,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Letters;
 import io.holdfast.standard.Resource;
 import java.lang.reflect.RecordComponent;
 import java.util.Collection;
@@ -328,7 +329,7 @@ final class Deeds {
     }
 
     private static String words(String camelCase) {
-        return camelCase.replaceAll("([A-Z])", " $1").toLowerCase(Locale.ROOT);
+        return camelCase.replaceAll("([A-Z])", " $1").transform(Letters::lower);
     }
 
     private static Deed delete(String who, UUID id, ClusterState state) {

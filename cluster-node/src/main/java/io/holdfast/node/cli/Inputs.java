@@ -1,6 +1,7 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.node.recordfile.Field;
+import io.holdfast.standard.Letters;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -146,13 +147,13 @@ final class Inputs {
         }
         return arg.type().isEnum()
                 ? Stream.of(arg.type().getEnumConstants())
-                        .map(c -> c.toString().toLowerCase(Locale.ROOT))
+                        .map(c -> Letters.lower(c.toString()))
                         .toList()
                 : List.of();
     }
 
     private String names(ArgSpec arg) {
-        String word = arg.paramLabel().toLowerCase(Locale.ROOT).replace('_', '-');
+        String word = Letters.lower(arg.paramLabel()).replace('_', '-');
         if (arg.isPositional() && word.equals("name") && !offer.words().endsWith(" add")) {
             return offer.kind().map(k -> k.type().word()).orElse("");
         }
@@ -162,7 +163,7 @@ final class Inputs {
     private static String label(ArgSpec arg) {
         String words =
                 (arg.isPositional() ? arg.paramLabel() : key(arg))
-                        .toLowerCase(Locale.ROOT)
+                        .transform(Letters::lower)
                         .replaceFirst("-file$", "")
                         .replaceFirst("^no-wait$", "do not wait for the end")
                         .replaceAll("[-_]", " ");

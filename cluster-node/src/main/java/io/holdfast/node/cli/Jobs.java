@@ -8,6 +8,7 @@ import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Letters;
 import io.holdfast.standard.PolicyResource.GreenAt;
 import io.holdfast.standard.Uuid7;
 import java.security.SecureRandom;
@@ -337,7 +338,7 @@ final class Jobs {
         for (JobView.LogLine log : job.log()) {
             line(
                     text,
-                    log.level().toLowerCase(Locale.ROOT),
+                    Letters.lower(log.level()),
                     log.path().isEmpty() ? log.message() : log.path() + ": " + log.message());
         }
         return text.toString();

@@ -3,8 +3,8 @@ package io.holdfast.node.cli;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
+import io.holdfast.standard.Letters;
 import java.util.List;
-import java.util.Locale;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -19,7 +19,7 @@ record ShortId(String text) {
 
     /** Reads a word of the command line. */
     static ShortId parse(String word) {
-        String text = word.toLowerCase(Locale.ROOT);
+        String text = Letters.lower(word);
         if (text.length() < 4 || !PATTERN.startsWith(text.replaceAll("[0-9a-f]", "0"))) {
             throw new CommandLine.TypeConversionException(
                     "'"

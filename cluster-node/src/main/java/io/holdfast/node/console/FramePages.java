@@ -1,5 +1,6 @@
 package io.holdfast.node.console;
 
+import io.holdfast.standard.Letters;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MediaType;
 import io.micronaut.http.annotation.Get;
@@ -7,7 +8,6 @@ import io.micronaut.http.sse.Event;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import reactor.core.publisher.Flux;
@@ -50,7 +50,7 @@ class FramePages {
     @Get("/palette")
     HttpResponse<?> palette(Visit visit) {
         String typed = visit.field("q").strip();
-        String word = typed.toLowerCase(Locale.ROOT);
+        String word = Letters.lower(typed);
         List<Menu.Item> found =
                 Stream.concat(
                                 Menu.of(visit.rights()).stream(),
@@ -61,7 +61,7 @@ class FramePages {
                                                         Links.client(c.name()),
                                                         "client",
                                                         c.name())))
-                        .filter(item -> item.name().toLowerCase(Locale.ROOT).contains(word))
+                        .filter(item -> Letters.lower(item.name()).contains(word))
                         .limit(FOUND)
                         .collect(Collectors.toCollection(ArrayList::new));
         if (word.matches("[0-9a-f-]{36}")) {

@@ -1,6 +1,7 @@
 package io.holdfast.node.init;
 
 import io.holdfast.chunk.Argon2id;
+import io.holdfast.standard.Letters;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
@@ -49,7 +50,7 @@ public final class Seal {
 
     /** That of a password, by Argon2id: takes 32 MiB, and some tenths of a second. */
     public static Seal ofPassword(String password, String salt) {
-        char[] letters = Normalizer.normalize(password, Normalizer.Form.NFKC).toCharArray();
+        char[] letters = Letters.normal(password, Normalizer.Form.NFKC).toCharArray();
         return new Seal(
                 Argon2id.derive(letters, salt.getBytes(StandardCharsets.UTF_8), COST, BYTES));
     }

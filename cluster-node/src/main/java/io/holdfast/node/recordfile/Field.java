@@ -1,5 +1,6 @@
 package io.holdfast.node.recordfile;
 
+import io.holdfast.standard.Letters;
 import io.holdfast.standard.Resource;
 import java.util.Locale;
 import java.util.Optional;
@@ -63,6 +64,6 @@ public record Field(
 
     /** As an option of a command: {@code --dr-address}. */
     public String option() {
-        return "--" + key.replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
+        return "--" + key.replaceAll("([A-Z])", "-$1").transform(Letters::lower);
     }
 }

@@ -1,11 +1,11 @@
 package io.holdfast.node.recordfile;
 
 import io.holdfast.node.config.ConfigException;
+import io.holdfast.standard.Letters;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -84,7 +84,7 @@ public final class HostsFile {
         String all = String.join(", ", left.keySet());
         List<Optional<Field>> columns = new ArrayList<>();
         for (String cell : head.cells()) {
-            String word = cell.toLowerCase(Locale.ROOT);
+            String word = Letters.lower(cell);
             if (!left.containsKey(word)) {
                 throw refused(
                         name,
@@ -125,7 +125,7 @@ public final class HostsFile {
                     .filter(one -> !one.isEmpty())
                     .collect(Collectors.joining("\n"));
         }
-        return field.isTruth() ? cell.toLowerCase(Locale.ROOT) : cell;
+        return field.isTruth() ? Letters.lower(cell) : cell;
     }
 
     /** What stands between the names of the columns. */

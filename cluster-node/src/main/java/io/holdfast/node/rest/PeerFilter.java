@@ -9,6 +9,7 @@ import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.PortalApi;
 import io.holdfast.node.client.Identity;
 import io.holdfast.node.client.SignedRequest;
+import io.holdfast.standard.Letters;
 import io.holdfast.standard.Rights;
 import io.micronaut.core.annotation.Order;
 import io.micronaut.http.HttpHeaders;
@@ -23,7 +24,6 @@ import io.micronaut.web.router.RouteAttributes;
 import java.net.URI;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -147,7 +147,7 @@ final class PeerFilter {
         if (!isNode && !peer.role().equals(PeerIdentity.OPERATOR)) {
             throw new Forbidden(
                     ": the REST API is for operators and nodes, and this certificate is of "
-                            + peer.role().toLowerCase(Locale.ROOT)
+                            + Letters.lower(peer.role())
                             + " "
                             + peer.id(),
                     CONTEXT);

@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.holdfast.agent.DurableFile;
 import io.holdfast.agent.join.Token;
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.standard.Letters;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Locale;
 
 /**
  * Knows the databases of MariaDB into which a stranger's dump was loaded, so that this client's own dumps of them count as a
@@ -65,7 +65,7 @@ record Guests(Path home, MariaDb server, String database) {
     }
 
     private String anyCase() {
-        return Token.digest("mariadb://" + database.toLowerCase(Locale.ROOT));
+        return Token.digest("mariadb://" + Letters.lower(database));
     }
 
     private Path file() {

@@ -11,13 +11,13 @@ import io.holdfast.agent.stream.Stored;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Letters;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -78,7 +78,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     @Override
     public Loading load(Identifier output) {
         String database = database(output);
-        if (OF_THE_SERVER.contains(database.toLowerCase(Locale.ROOT))) {
+        if (OF_THE_SERVER.contains(Letters.lower(database))) {
             throw Errors.refused(
                     "Refused output " + output + ": that database is the server's own",
                     "Restore it under another name, and copy what you need");

@@ -1,11 +1,12 @@
 package io.holdfast.agent.find;
 
+import com.google.common.base.Ascii;
 import io.holdfast.agent.piece.PathText;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Letters;
 import java.nio.charset.StandardCharsets;
 import java.text.Normalizer;
 import java.util.Arrays;
-import java.util.Locale;
 
 /**
  * What somebody looks for. Plain text fits every name that contains it. With {@code *} (any signs) or {@code ?} (one
@@ -54,8 +55,8 @@ public final class NamePattern {
         }
         String name =
                 plain
-                        ? new String(path, from, length - from, StandardCharsets.ISO_8859_1)
-                                .toLowerCase(Locale.ROOT)
+                        ? Ascii.toLowerCase(
+                                new String(path, from, length - from, StandardCharsets.ISO_8859_1))
                         : fold(PathText.of(Arrays.copyOfRange(path, from, length)));
         if (name.equals(text)) {
             return Fit.EXACTLY;
@@ -65,9 +66,7 @@ public final class NamePattern {
 
     private static String fold(String text) {
         // A sigma has a lower case of its own at the end of a word, and a pattern may end anywhere.
-        return Normalizer.normalize(text, Normalizer.Form.NFC)
-                .toLowerCase(Locale.ROOT)
-                .replace('ς', 'σ');
+        return Letters.lower(Letters.normal(text, Normalizer.Form.NFC)).replace('ς', 'σ');
     }
 
     /** After a mismatch only the last star takes one more sign: what an earlier one could take, that one can too. */

@@ -4,11 +4,11 @@ import io.holdfast.agent.OneLine;
 import io.holdfast.agent.method.Parameters;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Letters;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.TimeSpan;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
@@ -103,7 +103,7 @@ public record Manifest(
     /** The platform of this process, as manifests name it. */
     public static String platform() {
         String processor = System.getProperty("os.arch", "");
-        return System.getProperty("os.name", "").toLowerCase(Locale.ROOT).replace(" ", "")
+        return System.getProperty("os.name", "").transform(Letters::lower).replace(" ", "")
                 + "-"
                 + Map.of("amd64", "x64", "aarch64", "arm64").getOrDefault(processor, processor);
     }

@@ -12,8 +12,8 @@ import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Letters;
 import java.security.cert.CertificateException;
-import java.util.Locale;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -267,7 +267,7 @@ public final class Errors {
         if (alert == null) {
             return null;
         }
-        String text = messageOf(alert).toLowerCase(Locale.ROOT);
+        String text = Letters.lower(messageOf(alert));
         boolean aboutCertificate =
                 text.contains("certificate") || text.contains("unknown_ca") || text.contains(" ca");
         return aboutCertificate

@@ -1,8 +1,8 @@
 package io.holdfast.node.api;
 
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Letters;
 import io.holdfast.standard.Resource;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -84,7 +84,7 @@ public record ResourceView(
     /** The type of a word. @throws FormatException when there is none */
     public static Resource.Type typeOf(String word) {
         for (Resource.Type type : Resource.Type.values()) {
-            if (type.word().equals(word.toLowerCase(Locale.ROOT))) {
+            if (type.word().equals(Letters.lower(word))) {
                 return type;
             }
         }

@@ -16,10 +16,10 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.console.Links;
 import io.holdfast.node.console.Visit;
 import io.holdfast.node.console.Words;
+import io.holdfast.standard.Letters;
 import io.holdfast.standard.Resource;
 import java.time.LocalDate;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -136,7 +136,7 @@ public record ClientPage(
     /** Where a point is. */
     public static String where(PieceView point) {
         if (isGone(point)) {
-            return point.state().toLowerCase(Locale.ROOT);
+            return Letters.lower(point.state());
         }
         return isAtBoth(point)
                 ? "both sites"
