@@ -27,7 +27,11 @@ public final class Handshake {
         this.left = left;
     }
 
-    /** At a server. @param guest who answers for the processor time; null where no doorman stands */
+    /**
+     * At a server.
+     *
+     * @param guest who answers for the processor time; null where no doorman stands
+     */
     public static Handshake accepted(Doorman.@Nullable Guest guest) {
         return new Handshake(guest, Long.MAX_VALUE);
     }
