@@ -21,6 +21,7 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
+import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
 import java.util.Base64;
 import java.util.HexFormat;
@@ -124,6 +125,17 @@ class DerTest {
                 List.of(splitString, hex("04810100"), hex("0482000100"), hex("1f0100"), tooLong)) {
             assertThatThrownBy(() -> parse(element(0x30, odd))).hasMessageContaining(REFUSED);
         }
+    }
+
+    /** The selector leads to the same parser as a URI in an extension does, and keeps its reason. */
+    @Test
+    void noNameOfACertificateIsLookedUp() throws Exception {
+        int address = 7;
+        assertThatThrownBy(() ->
+                        new X509CertSelector().addSubjectAlternativeName(address, "his.invalid."))
+                .hasMessageContaining("No name in a certificate is looked up");
+        new X509CertSelector().addSubjectAlternativeName(address, "10.1.2.3");
+        assertThat(InetAddress.getAllByName("localhost")).isNotEmpty();
     }
 
     @Test
