@@ -96,15 +96,8 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
 
     /** Who owns a part of the way can lead it anywhere, so the first such user's rights are used, and not root's. */
     private Place place(Path named) throws IOException {
-        Path real =
-                Files.exists(named)
-                        ? named.toRealPath()
-                        : named.resolveSibling("").toRealPath().resolve(named.getFileName());
-        String user = firstOwner(named);
-        return new Place(
-                Server.named(home, name(), Server.MAIN),
-                real,
-                user.isEmpty() ? firstOwner(real) : user);
+        SqliteFiles.requireOwn(named);
+        return new Place(Server.named(home, name(), Server.MAIN), named, firstOwner(named));
     }
 
     private static String firstOwner(Path path) throws IOException {

@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.agent.database.Client.Backup;
 import io.holdfast.agent.proto.v1.Outcome;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -68,6 +70,9 @@ class StreamsIT extends DatabaseServers {
         client.sh(
                 "sqlite3 secret 'CREATE TABLE t (x)'; chmod 600 secret; runuser -u nobody -- ln -s ../secret app/link; echo text > app/text");
         assertThat(failed(client.backup("sqlite://" + client.dir + "/app/link").run()))
+                .contains("is a symlink");
+        client.sh("ln secret app/hard");
+        assertThat(failed(client.backup("sqlite://" + client.dir + "/app/hard").run()))
                 .contains("unable to open");
         assertThat(failed(client.backup("sqlite://" + client.dir + "/app/text").run()))
                 .contains("not a database");
@@ -91,6 +96,38 @@ class StreamsIT extends DatabaseServers {
         complete(client.restore(backup, source + "-foreign", client::foreign));
         complete(client.restore(backup, source + "-own", Client::overwrite));
         assertThat(proof).doesNotExist();
+    }
+
+    @Test
+    void noFileOfAnSqliteDatabaseLeadsToAnother() throws Exception {
+        client.sh(
+                "mkdir his; sqlite3 hers 'CREATE TABLE t (x)'; cp hers his/a; cp hers his/b;"
+                        + " ln -s .. his/up; ln -s ../hers his/link; ln -s ../hers his/a-wal");
+        String his = "sqlite://" + client.dir + "/his/";
+        Backup backup = client.backup(his + "b").complete();
+        for (String name : new String[] {"up/hers", "link", "a"}) {
+            assertThat(failed(client.backup(his + name).run())).contains("symlink");
+            assertThat(failed(client.restore(backup, his + name, Client::overwrite)))
+                    .contains("symlink");
+        }
+        for (String name : new String[] {"/hers", "/hers\0-mj0123459AB"}) {
+            Files.write(client.dir.resolve("his/b-journal"), journal(client.dir + name));
+            assertThat(failed(client.backup(his + "b").run())).contains("forged");
+        }
+        Files.write(client.dir.resolve("his/b-journal"), journal(client.dir + "/hers-mj0123459AB"));
+        var _ = client.backup(his + "b").complete();
+        client.sh("ln -f his/b his/b-journal");
+        assertThat(failed(client.backup(his + "b").run())).contains("second name");
+        assertThat(client.dir.resolve("hers")).exists();
+    }
+
+    /** A hot one, without pages, of a database that has two. */
+    private static byte[] journal(String superJournal) {
+        long magic = 0xd9d505f920a163d7L;
+        ByteBuffer bytes = ByteBuffer.allocate(532 + superJournal.length());
+        bytes.putLong(magic).putLong(0).putInt(2).putInt(512).putInt(4096).position(516);
+        bytes.put(superJournal.getBytes(StandardCharsets.UTF_8)).putInt(superJournal.length());
+        return bytes.putInt(superJournal.chars().sum()).putLong(magic).array();
     }
 
     @Test
