@@ -5,6 +5,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.files.RestoreJob;
 import io.holdfast.agent.files.RestoredCheck;
+import io.holdfast.agent.files.Spare;
 import io.holdfast.agent.files.TreeRemoval;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.RemoteStorage;
@@ -169,6 +170,12 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                             PosixFilePermissions.fromString("rwx------")));
             sample.monitor.allow(order.getTold());
             sample.monitor.allowEntries(roomForEntries(order.getTold(), folder));
+            long quarter = folder.toFile().getUsableSpace() / 4;
+            sample.monitor.allowRoom(
+                    Long.MAX_VALUE,
+                    () ->
+                            folder.toFile().getUsableSpace() < quarter
+                                    || Spare.at(folder).inodes() < 0);
             // It takes the rights of what was backed up, perhaps for everybody: those of this
             // folder stay.
             return sample.run(order, folder.resolve("sample"));

@@ -170,8 +170,14 @@ public final class FilesMethod implements Method {
                         overwrite(what),
                         output.has(NUMERIC_OWNERS),
                         output.has(UNPRIVILEGED),
+                        isForeign(what),
                         workers);
         return (storage, monitor) -> {
+            // The folder for owners' copies is an administrator's choice, and nothing else is
+            // restored above it.
+            if (spec.foreign() && output.param("copy").isEmpty()) {
+                TargetRoute.requireDirect(spec.target());
+            }
             if (what.getDryRun()) {
                 RestorePreview.Result seen =
                         new RestorePreview(spec, restore.key(), storage, monitor).run();
@@ -182,15 +188,17 @@ public final class FilesMethod implements Method {
         };
     }
 
+    private static boolean isForeign(RestoreOrder order) {
+        return order.hasGrant() || order.getRevoked() || order.getElsewhere();
+    }
+
     /** Adds what the operator should know to the message. It is no warning: the restore is as it was ordered. */
     private static Outcome.Builder withCautions(
             Outcome.Builder outcome, RestoreOrder order, Privileged privileged, String detour) {
         return outcome.setMessage(
                 Stream.of(
                                 outcome.getMessage(),
-                                order.hasGrant() || order.getRevoked() || order.getElsewhere()
-                                        ? privileged.caution()
-                                        : "",
+                                isForeign(order) ? privileged.caution() : "",
                                 detour)
                         .filter(sentence -> !sentence.isEmpty())
                         .collect(Collectors.joining(". ")));

@@ -60,7 +60,8 @@ final class Include {
         return !bounds.isEmpty();
     }
 
-    private boolean isInBounds(byte[] path) {
+    /** False for what only leads to the bounds, or lies beside them. */
+    boolean isInBounds(byte[] path) {
         return bounds.isEmpty() || bounds.stream().anyMatch(bound -> isAtOrBelow(path, bound));
     }
 
@@ -123,7 +124,7 @@ final class Include {
         notFound().forEach(path -> monitor.error(path, "is not in the piece"));
     }
 
-    private static boolean isAtOrBelow(byte[] path, byte[] above) {
+    static boolean isAtOrBelow(byte[] path, byte[] above) {
         return path.length >= above.length
                 && Arrays.equals(path, 0, above.length, above, 0, above.length)
                 && (path.length == above.length || path[above.length] == '/');

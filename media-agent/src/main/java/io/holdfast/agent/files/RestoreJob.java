@@ -69,6 +69,7 @@ public final class RestoreJob {
      * @param overwrite what becomes of what the target holds
      * @param numericOwners whether users and groups keep the numbers of the backup, whatever their names
      * @param unprivileged whether files lose set-uid, set-gid and capabilities, and no device is made
+     * @param foreign whether another machine has made the piece, or a client that was revoked since
      * @param workers threads that write; each holds about 10 MB
      */
     @SuppressWarnings("ArrayRecordComponent") // paths are bytes
@@ -82,6 +83,7 @@ public final class RestoreJob {
             Overwrite overwrite,
             boolean numericOwners,
             boolean unprivileged,
+            boolean foreign,
             int workers) {
         /** Copies the list. */
         public Spec {
@@ -97,7 +99,18 @@ public final class RestoreJob {
                 List<String> include,
                 Overwrite overwrite,
                 int workers) {
-            this(job, piece, pieceHeader, target, "", include, overwrite, false, false, workers);
+            this(
+                    job,
+                    piece,
+                    pieceHeader,
+                    target,
+                    "",
+                    include,
+                    overwrite,
+                    false,
+                    false,
+                    false,
+                    workers);
         }
     }
 

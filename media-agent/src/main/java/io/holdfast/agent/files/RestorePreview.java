@@ -136,7 +136,7 @@ public final class RestorePreview {
             try {
                 for (ManifestEntry entry : piece.entries(folder.entry())) {
                     monitor.checkCancelled();
-                    monitor.entry();
+                    monitor.entry(entry);
                     if (!PathBytes.isSafeName(entry.name())) {
                         monitor.error(
                                 PathBytes.join(folder.at().bytes(), entry.name()),

@@ -20,6 +20,11 @@ record Start(ManifestEntry top, Include include) {
     /** @throws JobFailed when the piece does not have the place, or what is wanted lies elsewhere */
     static Start of(PieceReader piece, RestoreJob.Spec spec) throws IOException {
         ManifestEntry root = piece.root();
+        if (root.type() == ManifestEntry.Type.SYMLINK) {
+            // In the place of the source, it would choose what the next backup reads.
+            throw new JobFailed(
+                    "The piece is one symlink, which no backup makes: its client may be stolen. Nothing was restored");
+        }
         if (spec.from().isEmpty()) {
             return new Start(
                     root, new Include(spec.include(), piece, root).within(sources(piece, spec)));

@@ -1,5 +1,7 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.JobFailed;
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
@@ -11,6 +13,26 @@ final class TargetRoute {
     private final Deque<String> names = new ArrayDeque<>();
     private boolean linked;
     private boolean made;
+
+    /**
+     * For a piece that may be a thief's: with a link from one restore, he would choose where the next one writes.
+     *
+     * @throws JobFailed when a symlink is on the way to the target
+     */
+    static void requireDirect(byte[] target) throws IOException {
+        TargetRoute route = new TargetRoute();
+        try {
+            Posix.close(TargetFolders.openTarget(target, false, route));
+        } catch (Posix.Failure e) {
+            // What is missing is made later, and what else is wrong told then.
+        }
+        if (route.linked) {
+            throw new JobFailed(
+                    route.detour()
+                            + "; nothing was restored. The piece is another machine's, or a revoked client's,"
+                            + " and such a one may have brought that link. If this place is meant, name it as the target");
+        }
+    }
 
     /** Notes a step into a folder. */
     void enter(byte[] name) {

@@ -11,14 +11,15 @@ import java.util.UUID;
 /**
  * Removes a tree that a restore has made, whatever its piece held: folders that nobody may read, files that {@code
  * chattr} has made immutable, paths that are longer than Linux takes at once. Every step goes from the descriptor of an
- * open folder, and follows no link. At most two folders below the tree are open at a time: what stands deeper is moved
- * up first. For one thread.
+ * open folder, and follows no link. What stands more than {@value #LEVELS} folders deep is moved up first; nothing else
+ * is, since that needs room on the disk. For one thread.
  */
 public final class TreeRemoval {
     /** Immutable and append-only. */
     private static final int HINDERS = 0x10 | 0x20;
 
     private static final int OWNER = 0700;
+    private static final int LEVELS = 32;
 
     private final int top;
     private final UUID mark = UUID.randomUUID();
@@ -88,8 +89,7 @@ public final class TreeRemoval {
                 names = Posix.list(top, new byte[0])) {
             for (byte[] name : names) {
                 if (isFolder(top, name)) {
-                    flatten(name);
-                    Posix.unlinkat(top, name, true);
+                    removeFolder(top, name, 1);
                 } else {
                     unlink(top, name);
                 }
@@ -97,22 +97,24 @@ public final class TreeRemoval {
         }
     }
 
-    /** Removes what is in a folder, and moves the folders in it beside it. */
-    private void flatten(byte[] name) throws IOException {
-        int folder = enter(top, name);
+    private void removeFolder(int parent, byte[] name, int level) throws IOException {
+        int folder = enter(parent, name);
         try {
             for (byte[] below : Posix.list(folder, name)) {
-                if (isFolder(folder, below)) {
+                if (!isFolder(folder, below)) {
+                    unlink(folder, below);
+                } else if (level < LEVELS) {
+                    removeFolder(folder, below, level + 1);
+                } else {
                     Posix.close(enter(folder, below)); // an immutable one cannot be moved
                     byte[] next = (mark + "-" + ++moved).getBytes(StandardCharsets.US_ASCII);
                     Posix.moveNew(folder, below, top, next, true);
-                } else {
-                    unlink(folder, below);
                 }
             }
         } finally {
             Posix.close(folder);
         }
+        Posix.unlinkat(parent, name, true);
     }
 
     /** Opens a folder in which everything can be changed from now on. */

@@ -4,9 +4,11 @@ import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -35,6 +37,9 @@ final class TreeWriter {
     private final TargetFolders folders;
     private final Include include;
     private final FirstNames firstNames = new FirstNames();
+
+    /** The way from the target to the path of the piece's root; empty when that is not below it. */
+    private final byte[] source;
 
     /** Whether the target itself stays as it is. */
     private final boolean keepsTop;
@@ -106,6 +111,12 @@ final class TreeWriter {
                                 || (include.isBounded() && spec.overwrite() != Overwrite.REFUSE));
         this.include = include;
         this.piece = piece;
+        String above = Start.normal(new String(spec.target(), StandardCharsets.UTF_8));
+        String root = Start.normal(piece.header().record().root());
+        this.source =
+                ClientResource.isIn(root, above)
+                        ? TargetFolders.utf8(root.substring(above.length()).replaceFirst("^/", ""))
+                        : HERE;
         this.target = target;
         this.folders = new TargetFolders(target, state::temporaryName);
     }
@@ -205,7 +216,7 @@ final class TreeWriter {
             }
             for (ManifestEntry entry : piece.entries(folder.entry())) {
                 state.checkRunning();
-                monitor.entry();
+                monitor.entry(entry);
                 byte[] name = PathBytes.join(path, entry.name());
                 if (!PathBytes.isSafeName(entry.name())) {
                     monitor.error(name, "refused: this is not the name of a file");
@@ -219,6 +230,10 @@ final class TreeWriter {
                         below.add(made);
                         waiting += made.kilobytes();
                     }
+                } else if (wanted && spec.foreign() && displacesSource(name)) {
+                    monitor.error(
+                            name,
+                            "refused: it would stand in the place of the folder that it is in");
                 } else if (wanted) {
                     other(at, entry);
                     settleWhatIsMuch(); // one folder may hold millions of names of one file
@@ -230,6 +245,11 @@ final class TreeWriter {
             damagedFolder(path, e);
         }
         return below;
+    }
+
+    /** Whether a path in the target is the piece's own source, or above it: a link there would choose what the next backup reads. */
+    private boolean displacesSource(byte[] path) {
+        return Include.isAtOrBelow(source, path);
     }
 
     private void sweep(byte[] path) {
@@ -385,8 +405,12 @@ final class TreeWriter {
                                 : folder.existed() && (keepsFolders || !include.wants(path));
                 if (!stays && state.isSame(path, folder.found(), Posix.fstat(fd, path))) {
                     attributes.set(fd, path, folder.entry(), folder.existed());
-                    flags.setFirst(fd, path, folder.entry());
-                    flags.setLater(folder.at(), folder.entry(), folder.found());
+                    // Above a thief's sources others may be restored: he must not make that
+                    // immutable.
+                    if (!spec.foreign() || include.isInBounds(path)) {
+                        flags.setFirst(fd, path, folder.entry());
+                        flags.setLater(folder.at(), folder.entry(), folder.found());
+                    }
                 }
             } catch (Posix.Failure e) {
                 monitor.error(path, "attributes not restored: " + e.getMessage());

@@ -4,7 +4,9 @@ import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.agent.proto.v1.Told;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ManifestEntry;
 import java.io.IOException;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -41,6 +43,9 @@ public final class JobMonitor {
     private static final long MORE_ENTRIES = 1_000_000;
     private static final long BLOCK_BYTES = 4096;
     private static final int ENTRIES_A_LOOK = 16;
+
+    /** What a file system takes for an extended attribute beside its name and value, at most. */
+    private static final long XATTR_BYTES = 64;
 
     private final LongAdder files = new LongAdder();
     private final LongAdder unchanged = new LongAdder();
@@ -108,12 +113,18 @@ public final class JobMonitor {
         mostEntries = Math.min(mostEntries, most);
     }
 
-    /** Counts what a restore is about to make; for its walking thread alone. */
-    public void entry() throws IOException {
-        if (++entries > mostEntries) {
-            throw tooMuch(mostEntries + " files and folders");
+    /** Counts what a restore is about to make, and once more for each block of its extended attributes; for its walking thread alone. */
+    public void entry(ManifestEntry entry) throws IOException {
+        long attributes = 0;
+        for (Map.Entry<String, byte[]> xattr : entry.attributes().xattrs().entrySet()) {
+            attributes += XATTR_BYTES + xattr.getKey().length() + xattr.getValue().length;
         }
-        if (entries % ENTRIES_A_LOOK == 0 && disk.isFull()) {
+        long looks = entries / ENTRIES_A_LOOK;
+        entries += 1 + attributes / BLOCK_BYTES;
+        if (entries > mostEntries) {
+            throw tooMuch(mostEntries + " files and folders, or blocks of attributes");
+        }
+        if (entries / ENTRIES_A_LOOK > looks && disk.isFull()) {
             throw noRoom();
         }
     }

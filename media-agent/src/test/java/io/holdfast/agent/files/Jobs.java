@@ -124,6 +124,7 @@ final class Jobs {
                                 Overwrite.REFUSE,
                                 false,
                                 false,
+                                false,
                                 2),
                         found -> found.open(keys),
                         storage,

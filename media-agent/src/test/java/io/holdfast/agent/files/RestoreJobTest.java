@@ -325,6 +325,18 @@ class RestoreJobTest {
     }
 
     @Test
+    void attributesCountAgainstWhatWasTold() throws Exception {
+        SortedMap<String, byte[]> large = new TreeMap<>(Map.of("user.a", new byte[60_000]));
+        FileAttributes attributes =
+                new FileAttributes(0644, 0, 0, "", "", new Timestamp(0, 0), 0, large);
+        ManifestEntry empty = ManifestEntry.file(new byte[] {'a'}, attributes, 0, 0, List.of());
+        JobMonitor monitor = new JobMonitor((_, _, _) -> {});
+        monitor.allowEntries(20);
+        monitor.entry(empty);
+        assertThatThrownBy(() -> monitor.entry(empty)).hasMessageContaining("blocks of attributes");
+    }
+
+    @Test
     void oneFolderMayHoldManyNamesOfOneFile() throws Exception {
         int many = RestoreJob.SETTLE_AFTER + 1_000;
         ChunkId piece;

@@ -107,6 +107,20 @@ class RestoreOutcomeTest {
     }
 
     @Test
+    void aThiefsLinkDoesNotLeadHisNextPieceElsewhere() throws Exception {
+        assumeTrue(Posix.isRoot());
+        Path outside = Files.createDirectory(dir.resolve("outside"));
+        Files.createSymbolicLink(source.resolve("docs"), outside);
+        RestoreOrder.Builder foreign = RestoreOrder.newBuilder().setElsewhere(true);
+        assertThat(message(dir.resolve("restored"), foreign)).isEmpty();
+        for (String target : new String[] {"restored/docs", "restored/docs/new"}) {
+            assertThatThrownBy(() -> message(dir.resolve(target), foreign))
+                    .hasMessageContainingAll("is really '" + outside, "nothing was restored");
+        }
+        assertThat(outside).isEmptyDirectory();
+    }
+
+    @Test
     void aTargetBehindASymlinkIsNamed() throws Exception {
         assumeTrue(Posix.isRoot());
         Path outside = Files.createDirectory(dir.resolve("outside"));

@@ -116,6 +116,22 @@ class StolenPieceTest {
     }
 
     @Test
+    void noLinkTakesThePlaceOfHisSource() throws Exception {
+        Path source = Files.createDirectories(dir.resolve("app/evil.db"));
+        Files.createSymbolicLink(source.resolve("evil.db"), root);
+        backup = fixture.backupOrder(source, "full").build();
+        made = fixture.run(backup).outcome;
+        TreeRemoval.remove(source);
+
+        Outcome done = restore(dir.resolve("app"), order -> order.setElsewhere(true));
+
+        assertThat(done.getState()).isEqualTo(Outcome.State.FAILED);
+        assertThat(dir.resolve("app")).isEmptyDirectory();
+        assertThat(restore(source, order -> order.setElsewhere(true)).getState())
+                .isEqualTo(Outcome.State.COMPLETED);
+    }
+
+    @Test
     void aFileThatHasBecomeAFolderIsNotEmptiedIntoItsParent() throws IOException {
         Outcome done = restore(root.resolve("etc"), order -> order.setFrom("etc/motd"));
 
