@@ -91,7 +91,7 @@ final class JobCommand {
             UUID id = Jobs.newId();
             Function<NodeApi, JobView> start =
                     input.param("piece").isPresent()
-                            ? restore(cluster, input, target, id)
+                            ? restore(cluster, input, target, id, output)
                             : backup(cluster, input, target, id);
             JobView job = Jobs.start(cluster, id, start);
             if (waits) {
@@ -166,7 +166,7 @@ final class JobCommand {
         }
 
         private Function<NodeApi, JobView> restore(
-                ClusterClient cluster, Identifier input, Identifier target, UUID id)
+                ClusterClient cluster, Identifier input, Identifier target, UUID id, Output output)
                 throws IOException {
             PieceView piece =
                     PieceChoice.find(cluster, input.param("piece").orElseThrow(), null).piece();
@@ -187,7 +187,7 @@ final class JobCommand {
                     target.param("from")
                             .or(() -> named.flatMap(n -> folderOf(piece, n)))
                             .orElse(null);
-            String grant = PieceGrant.make(cluster, piece.piece(), client, passphraseFile);
+            String grant = PieceGrant.make(cluster, piece.piece(), client, passphraseFile, output);
             return api ->
                     api.startRestore(
                             new Requests.Restore(

@@ -65,7 +65,8 @@ final class LsCommand extends ApiCommand {
                 choice.path().isEmpty() || below.isEmpty()
                         ? choice.path() + below
                         : choice.path() + "/" + below;
-        String grant = via == null ? null : PieceGrant.make(cluster, piece, via, passphraseFile);
+        String grant =
+                via == null ? null : PieceGrant.make(cluster, piece, via, passphraseFile, output);
         List<EntryView> entries =
                 cluster.read(
                         api -> api.ls(new Requests.Listing(piece, path, recursive, via, grant)));

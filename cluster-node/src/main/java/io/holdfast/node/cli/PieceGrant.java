@@ -22,9 +22,20 @@ final class PieceGrant {
      * @return null when the piece is the reader's own, and none is needed
      */
     static @Nullable String make(
-            ClusterClient cluster, UUID piece, String reader, @Nullable Path passphraseFile)
+            ClusterClient cluster,
+            UUID piece,
+            String reader,
+            @Nullable Path passphraseFile,
+            Output output)
             throws IOException {
         Optional<Granting> needed = cluster.read(api -> Granting.prepare(api, piece, reader));
+        needed.ifPresent(grant ->
+                output.note(
+                        "Client "
+                                + reader
+                                + " gets the key to all of this backup of "
+                                + grant.piece().clientName()
+                                + ", whatever part you choose."));
         return needed.isEmpty()
                 ? null
                 : needed.get().make(Passphrases.read(passphraseFile, false), cluster.identity());

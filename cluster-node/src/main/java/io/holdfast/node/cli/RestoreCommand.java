@@ -64,7 +64,8 @@ final class RestoreCommand extends ApiCommand {
     @Option(
             names = "--to",
             paramLabel = "CLIENT",
-            description = "Name or id of the client that receives it. Default: the one it is of.")
+            description =
+                    "Name or id of the client that receives it. Default: the one it is of. Another one can read all of that backup, also where you choose a part.")
     private @Nullable String to;
 
     @Option(
@@ -184,7 +185,7 @@ final class RestoreCommand extends ApiCommand {
         if (at == null && until == null && !piece.toString().startsWith(what)) {
             noteStranded(cluster, choice.piece(), output);
         }
-        String grant = PieceGrant.make(cluster, piece, client, passphraseFile);
+        String grant = PieceGrant.make(cluster, piece, client, passphraseFile, output);
         UUID id = Jobs.newId();
         JobView job =
                 Jobs.start(

@@ -23,6 +23,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Source;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.Map;
@@ -597,13 +598,16 @@ public final class JobRunner implements AutoCloseable {
         CatalogRow row = peers.catalogRow(lookup, piece);
         JobOrder order =
                 JobPlanner.restoreOrder(lookup, job, row.record(), row.header(), peers.context());
+        // The dry run of a database reads the notes of its dump.
+        boolean writesFiles = !Source.isNamed(Source.place(Identifier.parse(order.getOutput())));
         return withTicket(
                 order,
                 JobPlanner.readTicket(
-                        job.id(),
-                        JobPlanner.clientOf(lookup, job),
-                        JobPlanner.keyOf(lookup, row.record()).domain(),
-                        row.header()),
+                                job.id(),
+                                JobPlanner.clientOf(lookup, job),
+                                JobPlanner.keyOf(lookup, row.record()).domain(),
+                                row.header())
+                        .setNamesOnly(order.getRestore().getDryRun() && writesFiles),
                 order.getInput());
     }
 
