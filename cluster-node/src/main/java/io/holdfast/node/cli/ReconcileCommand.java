@@ -121,6 +121,12 @@ final class ReconcileCommand extends ApiCommand {
     static final class Sign extends ApiCommand {
         @Mixin private Confirmation confirmation = new Confirmation();
 
+        @Option(
+                names = "--drop-revocations",
+                description =
+                        "Sign although revocations of the returned site are not in force here: for a site that was in wrong hands.")
+        private boolean dropsRevocations;
+
         @Override
         int run(ClusterClient cluster, Output output) {
             ReconcileView before = cluster.read(api -> api.reconcileReport());
@@ -129,6 +135,9 @@ final class ReconcileCommand extends ApiCommand {
                 return ExitCode.DONE;
             }
             output.note(Failovers.show(before));
+            if (!dropsRevocations) {
+                before.requireRevocationsApplied();
+            }
             confirmation.require(
                     cluster.context().name(),
                     "What is not applied above stays as it is here.",

@@ -907,6 +907,27 @@ class CommandTest {
     }
 
     @Test
+    void aRevocationIsNotSignedAwayByMistake() throws IOException {
+        LOCAL.returned =
+                returned(
+                        true,
+                        new ReconcileView.Setting(
+                                new UUID(7, 3),
+                                "agent/x",
+                                "revocation",
+                                "ADDITIVE",
+                                "why",
+                                null,
+                                null,
+                                null));
+        LOCAL.asked.clear();
+        assertThat(asked("reconcile", "sign", "--yes").code()).isEqualTo(ExitCode.REFUSED);
+        assertThat(LOCAL.asked).noneMatch(a -> a.startsWith("sign"));
+        assertThat(asked("reconcile", "sign", "--yes", "--drop-revocations").code()).isZero();
+        LOCAL.returned = ReconcileView.NONE;
+    }
+
+    @Test
     void damageIsNamedWithItsPieceAndItsRemedy() throws IOException {
         Result r = asked("verify", "--piece", FakeNodeApi.PIECE.toString());
         assertThat(r.code()).isEqualTo(ExitCode.FAILED);

@@ -1,5 +1,6 @@
 package io.holdfast.node.api;
 
+import io.holdfast.standard.Resource;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -49,6 +50,27 @@ public record ReconcileView(
         aborted = List.copyOf(aborted);
         settings = List.copyOf(settings);
         corrupt = List.copyOf(corrupt);
+    }
+
+    /**
+     * Before a signature, which would let a thief in again.
+     *
+     * @throws ApiException REFUSED while a revocation of the returned site is not in force here
+     */
+    public void requireRevocationsApplied() {
+        for (Setting one : settings) {
+            if (one.type().equals(Resource.Type.REVOCATION.word())
+                    && one.classification().equals("ADDITIVE")) {
+                throw new ApiException(
+                        ApiException.Kind.REFUSED,
+                        "The returned site has revoked "
+                                + one.resource()
+                                + ", and that is not in force here; nothing was signed.",
+                        "Take it over: holdfast reconcile apply "
+                                + one.item()
+                                + ". If that site was in wrong hands: holdfast reconcile sign --drop-revocations");
+            }
+        }
     }
 
     /** Nothing to reconcile. */

@@ -142,6 +142,7 @@ class DrPages {
         if (!Forms.isOfNow(visit)) {
             return visit.go("/dr?wrong=epoch#report");
         }
+        visit.api().reconcileReport().requireRevocationsApplied();
         visit.api().reconcileSign(new Requests.Sign(visit.name(), Forms.REASON));
         return visit.done("/dr", "The report is signed");
     }
