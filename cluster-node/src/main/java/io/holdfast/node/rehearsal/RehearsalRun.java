@@ -148,7 +148,7 @@ final class RehearsalRun {
         List<JobRecord> protectedJobs =
                 before.jobs().stream()
                         .filter(j -> j.isProtected() && j.pieceHeader().isPresent())
-                        .filter(j -> !hasExpiredHere(before, j))
+                        .filter(j -> !j.isExpired() && !hasExpiredHere(before, j))
                         .toList();
         snapshot =
                 new RehearsalView.Snapshot(
