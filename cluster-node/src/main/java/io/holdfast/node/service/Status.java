@@ -127,6 +127,8 @@ public final class Status {
         ClusterState state = log.state();
         RecordView lookup = RecordView.in(state);
         SiteController c = controller();
+        // In this order: a role that comes meanwhile must not be shown with the epoch before it.
+        String role = c.role();
         Epoch epoch = c.epoch();
         Site active = epoch.site();
         Mbr record = mbr.get();
@@ -141,7 +143,7 @@ public final class Status {
                 record.profile(),
                 self,
                 site.word(),
-                c.role(),
+                role,
                 active == Site.DR ? "DR" : "NORMAL",
                 epoch.toString(),
                 active.word(),
