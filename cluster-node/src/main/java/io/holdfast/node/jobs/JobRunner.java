@@ -599,7 +599,9 @@ public final class JobRunner implements AutoCloseable {
         JobOrder order =
                 JobPlanner.restoreOrder(lookup, job, row.record(), row.header(), peers.context());
         // The dry run of a database reads the notes of its dump.
-        boolean writesFiles = !Source.isNamed(Source.place(Identifier.parse(order.getOutput())));
+        boolean namesOnly =
+                order.getRestore().getDryRun()
+                        && !Source.isNamed(Source.place(job.job().pairs().getFirst().output()));
         return withTicket(
                 order,
                 JobPlanner.readTicket(
@@ -607,7 +609,7 @@ public final class JobRunner implements AutoCloseable {
                                 JobPlanner.clientOf(lookup, job),
                                 JobPlanner.keyOf(lookup, row.record()).domain(),
                                 row.header())
-                        .setNamesOnly(order.getRestore().getDryRun() && writesFiles),
+                        .setNamesOnly(namesOnly),
                 order.getInput());
     }
 
