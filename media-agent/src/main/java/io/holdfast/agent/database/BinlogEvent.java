@@ -19,6 +19,9 @@ final class BinlogEvent {
     /** Of an event at once. */
     static final int MOST_BYTES = 1 << 17;
 
+    /** Where the first one stands in a log, after the magic number. */
+    static final int FIRST = 4;
+
     /** Time (4), type (1), server (4), size (4), next position (4), flags (2). */
     private static final int HEADER = 19;
 
@@ -27,6 +30,7 @@ final class BinlogEvent {
     private static final int LOAD_QUERY = 18;
     private static final int TABLE_MAP = 19;
     private static final int INCIDENT = 26;
+    private static final int IGNORABLE = 28;
     private static final int XA_PREPARE = 38;
     private static final int BEGIN = 162;
     private static final int PACKED_QUERY = 165;
@@ -34,6 +38,7 @@ final class BinlogEvent {
     /** A transaction's first event has a number (8), a domain (4), and then these flags. */
     private static final int FLAGS = HEADER + 12;
 
+    private static final int MAY_BE_IGNORED = 0x80;
     private static final int HAS_GROUP = 2;
     private static final int PREPARES_XA = 64;
     private static final int ENDS_XA = 128;
@@ -80,6 +85,14 @@ final class BinlogEvent {
     /** What was read of it. */
     byte[] head() {
         return head;
+    }
+
+    /** In the place of {@link #head}: its time and size, and zeros, as an event that the decoder passes over. */
+    byte[] blankHead() {
+        byte[] blank = Arrays.copyOf(Arrays.copyOf(head, HEADER), head.length);
+        blank[4] = IGNORABLE;
+        blank[HEADER - 2] = (byte) MAY_BE_IGNORED;
+        return blank;
     }
 
     long size() {

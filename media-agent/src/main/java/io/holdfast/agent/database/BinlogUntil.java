@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 
 /**
  * Chooses from a server's binary logs the transactions that one database has committed before a moment. All logs are
@@ -30,23 +29,13 @@ import java.util.regex.Pattern;
  * Its place is right, because it has kept its rows locked between the two. So no XA statement is ever played.
  */
 final class BinlogUntil {
-    /** What a log has before its first event. */
-    private static final int MAGIC_BYTES = 4;
-
     /** Of XA transactions that are prepared at one time: the database's own, and as many of others. */
     private static final int MOST_PREPARED = 50_000;
 
     private static final int MOST_TRANSACTIONS = 1 << 28;
 
-    /** These have the database of their session, and change nothing in it. */
-    private static final Pattern CONTROL = Pattern.compile("XA |SAVEPOINT |ROLLBACK|COMMIT");
-
-    private static final Pattern CHANGES =
-            Pattern.compile("(?im)^[ \\t]*+(ALTER|CREATE|DROP|RENAME|TRUNCATE)\\b");
-
     private final String database;
-    private final String inLog;
-    private final Pattern named;
+    private final LoggedDatabase logged;
     private final Instant until;
     private final Consumer<String> warnings;
     private final Map<String, Transaction> prepared = new HashMap<>();
@@ -57,8 +46,7 @@ final class BinlogUntil {
     /** @param warnings is told what the database may lack afterwards */
     BinlogUntil(String database, Instant until, Consumer<String> warnings) {
         this.database = database;
-        this.inLog = new String(database.getBytes(UTF_8), ISO_8859_1);
-        this.named = MariaDbScript.qualifier(database);
+        this.logged = new LoggedDatabase(database);
         this.until = until;
         this.warnings = warnings;
     }
@@ -77,15 +65,15 @@ final class BinlogUntil {
         Log log = new Log(name);
         Transaction open = null;
         boolean mayBreakOff = false;
-        long position = MAGIC_BYTES;
+        long position = BinlogEvent.FIRST;
         try {
-            ByteStreams.skipFully(in, MAGIC_BYTES);
+            ByteStreams.skipFully(in, BinlogEvent.FIRST);
             while (!reached) {
                 BinlogEvent event = BinlogEvent.read(in).orElse(null);
                 if (event == null) {
                     break;
                 }
-                mayBreakOff |= position == MAGIC_BYTES && event.saysInUse();
+                mayBreakOff |= position == BinlogEvent.FIRST && event.saysInUse();
                 if (event.begins()) {
                     open = new Transaction(log, event, position >= start);
                 } else if (event.isIncident() && position >= start && !isLate(event)) {
@@ -146,7 +134,7 @@ final class BinlogUntil {
                 }
             } else if (prepares && event.isXaPrepare()) {
                 prepare();
-            } else if (event.database().equals(inLog) && !CONTROL.matcher(statement).lookingAt()) {
+            } else if (logged.owns(event)) {
                 own = true;
                 reached = late;
                 log.chosen.set(number, afterDump && !late && !prepares);
@@ -188,7 +176,7 @@ final class BinlogUntil {
 
         /** The decoder chooses statements by the database that their session used, and not by what they change. */
         private void notPlayed(String statement) {
-            if (!log.told && CHANGES.matcher(statement).find() && named.matcher(statement).find()) {
+            if (!log.told && logged.isNamedIn(statement)) {
                 log.told = true;
                 warnings.accept(
                         "%s has statements that name %s and were not played; the first one: %.200s"
@@ -233,7 +221,7 @@ final class BinlogUntil {
     private static final class Chosen extends Blocks {
         private final InputStream in;
         private final BitSet chosen;
-        private long unread = MAGIC_BYTES;
+        private long unread = BinlogEvent.FIRST;
         private int number = -1;
         private boolean xa;
 

@@ -8,6 +8,8 @@ import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.Dump;
 import io.holdfast.agent.stream.Program;
 import io.holdfast.agent.stream.Stored;
+import java.io.BufferedInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -24,8 +26,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The binary logs of a MariaDB server on this machine. They are stored as they are, and decoded in a restore, which may give the
- * database another name. A position is {@code FILE,OFFSET,BIRTH}: the file's first bytes tell it from another server's of that name.
+ * The binary logs of a MariaDB server on this machine. One database's part is stored ({@link OwnBinlog}), and decoded in a restore, which may
+ * give it another name. A position is {@code FILE,OFFSET,BIRTH}: the file's first bytes tell it from another server's of that name.
  *
  * @param folder where the server writes them
  */
@@ -104,7 +106,7 @@ record Binlogs(MariaDb server, Path folder) {
     }
 
     /** Adds the file of a position and all after it, as far as they are written now. */
-    void add(String position, Dump logs) throws IOException {
+    void add(String database, String position, Dump logs) throws IOException {
         Matcher from = POSITION.matcher(position);
         if (!from.matches() || !birth(from.group(1)).equals(from.group(3))) {
             throw new JobFailed("that one was of another server, or its logs were reset");
@@ -120,12 +122,23 @@ record Binlogs(MariaDb server, Path folder) {
         }
         for (String[] file : files) {
             var _ = birth(file[0]);
-            long size = Long.parseLong(file[1]);
-            try (InputStream in = open(file[0])) {
-                if (logs.add(file[0], ByteStreams.limit(in, size)) != size) {
-                    throw new JobFailed(
-                            "the binary log " + file[0] + " is shorter than its server says");
-                }
+            addFile(new LoggedDatabase(database), file[0], Long.parseLong(file[1]), logs);
+        }
+    }
+
+    private void addFile(LoggedDatabase database, String name, long size, Dump logs)
+            throws IOException {
+        try (InputStream first = new BufferedInputStream(ByteStreams.limit(open(name), size));
+                InputStream again = new BufferedInputStream(open(name))) {
+            OwnBinlog own;
+            try {
+                own = new OwnBinlog(database, first);
+            } catch (EOFException | JobFailed e) {
+                throw new JobFailed("the binary log " + name + " is damaged");
+            }
+            if (Files.size(folder.resolve(name)) < size
+                    || logs.add(name, own.kept(again)) != own.size()) {
+                throw new JobFailed("the binary log " + name + " is shorter than its server says");
             }
         }
     }

@@ -136,7 +136,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                 dump,
                 position,
                 () -> server.sql(monitor, "", "SELECT UNIX_TIMESTAMP()"),
-                logs.get()::add);
+                (from, into) -> logs.get().add(database, from, into));
     }
 
     private static InputStream statements(

@@ -82,4 +82,43 @@ class BinlogUntilTest {
         cut[4 + 17] |= 1;
         assertThat(played(cut, "a", COMMIT_FROM)).isEmpty();
     }
+
+    private static byte[] kept(byte[] log, String database) throws IOException {
+        return new OwnBinlog(new LoggedDatabase(database), new ByteArrayInputStream(log))
+                .kept(new ByteArrayInputStream(log))
+                .readAllBytes();
+    }
+
+    @Test
+    void whatABackupKeepsPlaysLikeTheWholeLog() throws IOException {
+        for (String name : List.of("xa", "packed")) {
+            byte[] whole = log(name);
+            whole[4 + 17] |= 1;
+            for (int end = whole.length; end > 300; end -= 97) {
+                for (String database : List.of("a", "b", "c")) {
+                    for (int start : List.of(0, COMMIT_FROM)) {
+                        byte[] log = Arrays.copyOf(whole, end);
+                        assertThat(playedAndWarned(kept(log, database), database, start))
+                                .isEqualTo(playedAndWarned(log, database, start));
+                    }
+                }
+            }
+        }
+    }
+
+    private List<String> playedAndWarned(byte[] log, String database, long start)
+            throws IOException {
+        warnings.clear();
+        List<String> all = played(log, database, start);
+        all.addAll(warnings);
+        return all;
+    }
+
+    @Test
+    void aBackupKeepsNoTableOfAnotherDatabase() throws IOException {
+        byte[] kept = kept(log("xa"), "c");
+        assertThat(kept).hasSameSizeAs(log("xa"));
+        assertThat(played(kept, "a", 0)).isEmpty();
+        assertThat(played(kept, "b", 0)).isEmpty();
+    }
 }

@@ -66,6 +66,28 @@ class MariaDbLogsIT extends DatabaseServers {
     }
 
     @Test
+    void aBackupHoldsNoRowOfTheNeighbour() throws Exception {
+        maria("", "CREATE DATABASE his; CREATE TABLE his.t (v TEXT); CREATE DATABASE hers");
+        Backup first = client.backup("mariadb://his").complete();
+        maria(
+                "hers",
+                """
+                CREATE TABLE t (v LONGTEXT) COMMENT 'salary'; INSERT INTO t VALUES (REPEAT('salary', 100000));
+                INSERT INTO his.t VALUES ('own row');
+                XA START 'x'; INSERT INTO t VALUES ('salary'); XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x';
+                SET binlog_format = STATEMENT, @v = 'salary'; INSERT INTO t VALUES (@v);
+                CREATE USER salary IDENTIFIED BY 'salary'; DROP USER salary\
+                """);
+        Backup second = client.after(first, "mariadb://his").complete();
+        complete(client.restore(second, client.dir.resolve("loot").toString()));
+        assertThat(client.sh("grep -rl salary loot || true")).isEmpty();
+        assertThat(
+                        client.sh(
+                                "mariadb-binlog --no-defaults $(find loot -path '*/logs/*') > decoded; grep -a 'own row' decoded"))
+                .contains("INSERT INTO his.t");
+    }
+
+    @Test
     void aStatementThatWasPlayedIsNotWarnedOf() throws Exception {
         maria("", "CREATE DATABASE quiet; CREATE TABLE quiet.t (x INT)");
         Backup first = client.backup("mariadb://quiet").complete();
