@@ -441,11 +441,14 @@ public final class Shipper implements AutoCloseable {
             book.durable(put.durableSequence());
         } finally {
             saveCursor(true);
-            slow.after(session, () -> release(session));
+            slow.after(session, () -> Thread.startVirtualThread(() -> release(session)));
         }
     }
 
-    /** A peer bounds its sessions: one that failed must not keep its place until it expires. */
+    /**
+     * A peer bounds its sessions, and a pool lets no member go that has one. In a thread of its own, which {@link #close}
+     * neither cuts nor waits for: the peer may be lost.
+     */
     private void release(StorageSession session) {
         try {
             client.closeSession(session);

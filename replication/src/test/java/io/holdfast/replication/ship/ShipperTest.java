@@ -87,6 +87,7 @@ class ShipperTest {
     private final MemoryChunkStore local = new MemoryChunkStore(UUID.randomUUID());
     private final MemoryChunkStore peer = new MemoryChunkStore(UUID.randomUUID());
     private EpochGuard peerGuard;
+    private StorageService service;
     private GrpcServerHost host;
     private ManagedChannel channel;
 
@@ -108,7 +109,7 @@ class ShipperTest {
     }
 
     private GrpcServerHost serve(ChunkStore store, int port) throws Exception {
-        StorageService service =
+        service =
                 new StorageService(
                         store,
                         peerGuard,
@@ -725,5 +726,15 @@ class ShipperTest {
 
         assertThat(new Mender(local, other).complete(header)).isEmpty();
         assertThat(local.holds(header)).isTrue();
+    }
+
+    @Test
+    void aShipperThatIsClosedLeavesNoSessionAtItsPeer() throws Exception {
+        options = options(Duration.ofHours(1));
+        Shipper shipper = shipper(local).start();
+        awaitCaughtUp(shipper);
+        assertThat(service.openSessions()).isOne();
+        shipper.close();
+        await("the end of its session", () -> service.openSessions() == 0);
     }
 }
