@@ -63,6 +63,13 @@ public final class Pools {
         return at(state, own);
     }
 
+    /** Whether a store is on its way out of its pool, and so gets no new piece. */
+    public static boolean isLeaving(ClusterState state, Endpoint own) {
+        return ofStore(state, own).stream()
+                .flatMap(pool -> pool.leaving().stream())
+                .anyMatch(member -> member.endpoint().equals(own));
+    }
+
     /** The address that identifiers have for a store at its site; empty for one that has left the pool of its name. */
     public static Optional<Endpoint> nameOf(ClusterState state, Endpoint own) {
         Endpoint name = ofStore(state, own).map(PoolResource::storage).orElse(own);

@@ -10,6 +10,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.VerificationView;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Peers;
+import io.holdfast.node.record.Pools;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.stores.StoreCare;
 import io.holdfast.node.stores.StoreCollectors;
@@ -63,7 +64,10 @@ final class Verifications {
             }
         }
         List<Store> stores =
-                StoreCollectors.stores(lookup).stream().filter(s -> at.contains(s.name())).toList();
+                StoreCollectors.stores(lookup).stream()
+                        .filter(s -> at.contains(s.name()))
+                        .filter(s -> !Pools.isLeaving(lookup.state(), s.endpoint()))
+                        .toList();
         return ask(request, stores, List.of(row.header()));
     }
 
