@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Sends frames over one connection of a {@link Shipper}: asks what the peer lacks, sends that, commits pieces, and
@@ -344,7 +345,7 @@ final class FrameSender implements Overtaker.Line {
             if (!progress || round == COMMIT_ROUNDS) {
                 // In a pool the member that comes last commits it.
                 boolean ofOthers = lacks.stream().allMatch(local.pooling()::isElsewhere);
-                log.atLevel(ofOthers ? org.slf4j.event.Level.DEBUG : org.slf4j.event.Level.WARN)
+                log.atLevel(ofOthers || book.isStuck(id) ? Level.DEBUG : Level.WARN)
                         .log(
                                 "Piece {} stays unshipped to {}: {} frames are missing there",
                                 id,

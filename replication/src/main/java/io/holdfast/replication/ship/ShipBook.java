@@ -95,6 +95,10 @@ final class ShipBook {
         }
     }
 
+    synchronized boolean isStuck(ChunkId piece) {
+        return unshipped.containsKey(piece);
+    }
+
     synchronized void stuck(LogPosition before, ShipStatus.Unshipped what) {
         Stuck was = unshipped.get(what.piece());
         if (was != null || unshipped.size() < MAX_STUCK) {
