@@ -252,6 +252,10 @@ final class ContentWriter implements AutoCloseable {
                 // Some flags can be set on empty files alone.
                 flags.setFirst(fd, path, file.entry());
                 monitor.holes(file.entry().holes().size());
+                if (!file.entry().holes().isEmpty()) {
+                    // XFS sets room aside behind a file that grows, and keeps it in the next hole.
+                    Posix.ftruncate(fd, file.entry().size(), path);
+                }
                 open = new Open(file, fd, place);
                 return true;
             } catch (IOException e) {
@@ -339,6 +343,7 @@ final class ContentWriter implements AutoCloseable {
             try {
                 int folder = folders.open(TargetFolders.parent(file.path()));
                 if (at.position > 0 && PathBytes.isSafeName(aside)) {
+                    Posix.ftruncate(at.fd, at.position, aside);
                     Posix.renameat(at.place.folder(), at.place.name(), folder, aside);
                     kept = "its first " + at.position + " bytes are in " + PathBytes.text(aside);
                 } else {

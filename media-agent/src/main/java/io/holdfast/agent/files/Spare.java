@@ -14,18 +14,22 @@ public record Spare(long bytes, long inodes) {
     private static final long RESERVE_BYTES = 2_000_000_000L;
     private static final long RESERVE_INODES = 100_000;
 
-    // Where f_files and f_favail stand in a struct statvfs of 64 bits.
+    // Places in a struct statvfs of 64 bits.
+    private static final int BLOCK_BYTES = 8;
+    private static final int ALL_BLOCKS = 16;
+    private static final int FREE_BLOCKS = 32;
     private static final int ALL_INODES = 40;
     private static final int FREE_INODES = 56;
 
     /** Of the one that a folder is on, now. @throws IOException when the folder is not there */
     public static Spare at(Path folder) throws IOException {
         ByteBuffer stat = Posix.statvfs(PathBytes.of(folder));
+        long block = stat.getLong(BLOCK_BYTES);
         return new Spare(
                 above(
                         RESERVE_BYTES,
-                        folder.toFile().getUsableSpace(),
-                        folder.toFile().getTotalSpace()),
+                        block * stat.getLong(FREE_BLOCKS),
+                        block * stat.getLong(ALL_BLOCKS)),
                 above(RESERVE_INODES, stat.getLong(FREE_INODES), stat.getLong(ALL_INODES)));
     }
 
