@@ -34,7 +34,7 @@ final class SqliteFiles {
      */
     static void requireOwn(Path database) throws IOException {
         Path real = database.resolveSibling("").toRealPath().resolve(database.getFileName());
-        if (!real.equals(database)) {
+        if (!real.equals(database.normalize())) {
             throw new JobFailed(
                     database
                             + " leads through a symlink to "

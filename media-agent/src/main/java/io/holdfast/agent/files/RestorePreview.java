@@ -11,6 +11,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Locale;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -128,6 +129,7 @@ public final class RestorePreview {
     private void tree(PieceReader piece, Folder top, Include include, OpenFolders there)
             throws IOException {
         Deque<Folder> waiting = new ArrayDeque<>();
+        Predicate<byte[]> foldersOnly = Start.foldersOnly(piece, spec);
         long kilobytes = 0;
         waiting.push(top);
         while (!waiting.isEmpty()) {
@@ -146,7 +148,9 @@ public final class RestorePreview {
                     TreePath at = folder.at().child(entry.name());
                     boolean wanted = include.wants(at.bytes());
                     if (entry.type() != ManifestEntry.Type.DIRECTORY) {
-                        if (wanted) {
+                        if (wanted && foldersOnly.test(at.bytes())) {
+                            monitor.error(at.bytes(), "would be refused: " + Start.DISPLACES);
+                        } else if (wanted) {
                             file(at, entry, folder.exists() ? there : null);
                         }
                     } else if (wanted || include.leadsTo(at.bytes())) {

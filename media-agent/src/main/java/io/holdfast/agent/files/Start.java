@@ -10,6 +10,7 @@ import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Where a restore begins in a piece, and what is wanted from there on.
@@ -17,6 +18,9 @@ import java.util.List;
  * @param top stands for the target
  */
 record Start(ManifestEntry top, Include include) {
+    /** Why something else is refused where {@link #foldersOnly} holds. */
+    static final String DISPLACES = "it would stand in the place of the folder that it is in";
+
     /** @throws JobFailed when the piece does not have the place, or what is wanted lies elsewhere */
     static Start of(PieceReader piece, RestoreJob.Spec spec) throws IOException {
         ManifestEntry root = piece.root();
@@ -64,13 +68,31 @@ record Start(ManifestEntry top, Include include) {
         }
         return all.stream()
                 .filter(source -> ClientResource.isIn(source, top))
-                .map(source -> source.substring(top.length()).replaceFirst("^/", ""))
+                .map(source -> relative(source, top))
                 .toList();
     }
 
     /** Where a restore begins, as a path on the piece's client. */
     static String path(CatalogRecord record, RestoreJob.Spec spec) {
         return normal(record.root() + "/" + spec.from());
+    }
+
+    /**
+     * The paths in the target at which a thief's piece may have nothing but folders: its own source, and those above it. A link
+     * there would choose what the next backup reads.
+     */
+    static Predicate<byte[]> foldersOnly(PieceReader piece, RestoreJob.Spec spec) {
+        String target = TargetRoute.direct(spec.target());
+        String root = TargetRoute.direct(TargetFolders.utf8(piece.header().record().root()));
+        if (!spec.foreign() || !ClientResource.isIn(root, target)) {
+            return _ -> false;
+        }
+        byte[] source = PathText.readings(relative(root, target)).getFirst();
+        return path -> Include.isAtOrBelow(source, path);
+    }
+
+    private static String relative(String path, String above) {
+        return path.substring(above.length()).replaceFirst("^/", "");
     }
 
     /** Without slashes that say nothing. */

@@ -34,6 +34,19 @@ final class TargetRoute {
         }
     }
 
+    /** Where a path leads that has no symlink on its way. */
+    static String direct(byte[] path) {
+        Deque<byte[]> steps = new ArrayDeque<>();
+        TargetFolders.addNames(steps, path);
+        TargetRoute route = new TargetRoute();
+        steps.forEach(route::enter);
+        return route.place();
+    }
+
+    private String place() {
+        return "/" + String.join("/", names);
+    }
+
     /** Notes a step into a folder. */
     void enter(byte[] name) {
         String text = PathBytes.text(name);
@@ -54,7 +67,7 @@ final class TargetRoute {
 
     /** Whether it has led into a {@link Volume}. */
     boolean isInVolume() {
-        return ("/" + String.join("/", names)).startsWith(Volume.MOUNTS + "/");
+        return place().startsWith(Volume.MOUNTS + "/");
     }
 
     /** Notes whether the folder of the newest step had to be made. */
@@ -69,10 +82,6 @@ final class TargetRoute {
 
     /** A sentence that names the real place; empty when no symlink was on the way. */
     String detour() {
-        return linked
-                ? "The target leads through a symlink, and is really '/"
-                        + String.join("/", names)
-                        + "'"
-                : "";
+        return linked ? "The target leads through a symlink, and is really '" + place() + "'" : "";
     }
 }

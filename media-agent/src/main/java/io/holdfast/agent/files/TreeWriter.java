@@ -4,16 +4,15 @@ import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
-import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,8 +37,7 @@ final class TreeWriter {
     private final Include include;
     private final FirstNames firstNames = new FirstNames();
 
-    /** The way from the target to the path of the piece's root; empty when that is not below it. */
-    private final byte[] source;
+    private final Predicate<byte[]> foldersOnly;
 
     /** Whether the target itself stays as it is. */
     private final boolean keepsTop;
@@ -111,12 +109,7 @@ final class TreeWriter {
                                 || (include.isBounded() && spec.overwrite() != Overwrite.REFUSE));
         this.include = include;
         this.piece = piece;
-        String above = Start.normal(new String(spec.target(), StandardCharsets.UTF_8));
-        String root = Start.normal(piece.header().record().root());
-        this.source =
-                ClientResource.isIn(root, above)
-                        ? TargetFolders.utf8(root.substring(above.length()).replaceFirst("^/", ""))
-                        : HERE;
+        this.foldersOnly = Start.foldersOnly(piece, spec);
         this.target = target;
         this.folders = new TargetFolders(target, state::temporaryName);
     }
@@ -230,10 +223,8 @@ final class TreeWriter {
                         below.add(made);
                         waiting += made.kilobytes();
                     }
-                } else if (wanted && spec.foreign() && displacesSource(name)) {
-                    monitor.error(
-                            name,
-                            "refused: it would stand in the place of the folder that it is in");
+                } else if (wanted && foldersOnly.test(name)) {
+                    monitor.error(name, "refused: " + Start.DISPLACES);
                 } else if (wanted) {
                     other(at, entry);
                     settleWhatIsMuch(); // one folder may hold millions of names of one file
@@ -245,11 +236,6 @@ final class TreeWriter {
             damagedFolder(path, e);
         }
         return below;
-    }
-
-    /** Whether a path in the target is the piece's own source, or above it: a link there would choose what the next backup reads. */
-    private boolean displacesSource(byte[] path) {
-        return Include.isAtOrBelow(source, path);
     }
 
     private void sweep(byte[] path) {
@@ -410,6 +396,9 @@ final class TreeWriter {
                     if (!spec.foreign() || include.isInBounds(path)) {
                         flags.setFirst(fd, path, folder.entry());
                         flags.setLater(folder.at(), folder.entry(), folder.found());
+                    } else if (folder.entry().attributes().flags() != 0) {
+                        monitor.info(
+                                path, "flags not restored: it is above another machine's sources");
                     }
                 }
             } catch (Posix.Failure e) {

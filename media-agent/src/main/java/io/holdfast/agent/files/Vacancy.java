@@ -6,7 +6,6 @@ import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.Set;
@@ -66,7 +65,8 @@ final class Vacancy {
         if (start.top().type() == ManifestEntry.Type.DIRECTORY
                 && start.include().everything()
                 && !path.equals("/")
-                && above.equals(Start.normal(new String(spec.target(), StandardCharsets.UTF_8)))
+                && TargetRoute.direct(TargetFolders.utf8(above))
+                        .equals(TargetRoute.direct(spec.target()))
                 && !Posix.list(target, spec.target()).isEmpty()) {
             throw new JobFailed(
                     "%s is a folder in this backup, and all that is in it would be put into %s; nothing was restored. Name %s as the target, or an empty folder"

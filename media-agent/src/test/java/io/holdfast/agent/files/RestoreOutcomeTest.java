@@ -14,7 +14,9 @@ import io.holdfast.standard.Identifier;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What a complete restore, and its dry run, tell the operator. */
 class RestoreOutcomeTest {
     @TempDir Path dir;
+    private final List<String> log = new CopyOnWriteArrayList<>();
     private Jobs jobs;
     private Path source;
 
@@ -39,6 +42,13 @@ class RestoreOutcomeTest {
 
     private String message(String parameters, Path target, RestoreOrder.Builder order)
             throws Exception {
+        Outcome.Builder outcome = outcome(parameters, target, order);
+        assertThat(outcome.getState()).isEqualTo(Outcome.State.COMPLETED);
+        return outcome.getMessage();
+    }
+
+    private Outcome.Builder outcome(String parameters, Path target, RestoreOrder.Builder order)
+            throws Exception {
         ChunkId piece = jobs.backup(source, false, BackupJob.Hook.NONE).pieceHeader();
         Method.Restore restore =
                 new Method.Restore(
@@ -48,12 +58,9 @@ class RestoreOutcomeTest {
                         piece,
                         header -> header.open(jobs.keys),
                         order.build());
-        Outcome.Builder outcome =
-                new FilesMethod("test", jobs.cache, 1, Jobs.AHEAD)
-                        .target(restore)
-                        .run(jobs.storage, new JobMonitor((level, path, text) -> {}));
-        assertThat(outcome.getState()).isEqualTo(Outcome.State.COMPLETED);
-        return outcome.getMessage();
+        return new FilesMethod("test", jobs.cache, 1, Jobs.AHEAD)
+                .target(restore)
+                .run(jobs.storage, new JobMonitor((_, _, text) -> log.add(text)));
     }
 
     @Test
@@ -132,5 +139,25 @@ class RestoreOutcomeTest {
                     .contains("symlink", "'" + outside + "/new/er'");
         }
         assertThat(outside.resolve("new/er/plain")).exists();
+    }
+
+    @Test
+    void aThiefsLinkDoesNotTakeThePlaceOfHisSourceHoweverTheTargetIsSpelled() throws Exception {
+        source = Files.createDirectory(source.resolve("deep"));
+        Files.createSymbolicLink(source.resolve("source"), Path.of("/etc"));
+        for (Path above : List.of(dir, dir.resolve("."), dir.resolve("cache/.."))) {
+            for (boolean dry : new boolean[] {true, false}) {
+                log.clear();
+                RestoreOrder.Builder order =
+                        RestoreOrder.newBuilder()
+                                .setElsewhere(true)
+                                .setOverwrite(RestoreOrder.Overwrite.ALWAYS)
+                                .setDryRun(dry);
+                assertThat(outcome("", above, order).getState()).isEqualTo(Outcome.State.FAILED);
+                assertThat(log).anyMatch(line -> line.endsWith(Start.DISPLACES));
+                assertThatThrownBy(() -> outcome("", above.resolve("source"), order))
+                        .hasMessageContaining("is a folder in this backup");
+            }
+        }
     }
 }
