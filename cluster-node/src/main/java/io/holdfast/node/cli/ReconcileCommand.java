@@ -136,7 +136,7 @@ final class ReconcileCommand extends ApiCommand {
             }
             output.note(Failovers.show(before));
             if (!dropsRevocations) {
-                before.requireRevocationsApplied();
+                before.requireRevocationsApplied(); // as the leader will, but before the question
             }
             confirmation.require(
                     cluster.context().name(),
@@ -146,7 +146,9 @@ final class ReconcileCommand extends ApiCommand {
                     cluster.write(api ->
                             api.reconcileSign(
                                     new Requests.Sign(
-                                            cluster.context().operator(), confirmation.reason())));
+                                            cluster.context().operator(),
+                                            confirmation.reason(),
+                                            dropsRevocations ? true : null)));
             output.saved(after, "Signed. The way home is free: holdfast switchover --to SITE");
             return ExitCode.DONE;
         }

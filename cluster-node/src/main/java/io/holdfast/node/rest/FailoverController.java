@@ -130,7 +130,8 @@ class FailoverController {
         Requests.Sign complete =
                 new Requests.Sign(
                         PeerFilter.caller(request).id(),
-                        Optional.ofNullable(body.reason()).orElse(""));
+                        Optional.ofNullable(body.reason()).orElse(""),
+                        body.dropRevocations());
         return Calls.as(request, () -> api.reconcileSign(complete));
     }
 

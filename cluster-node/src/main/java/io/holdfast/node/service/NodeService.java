@@ -510,6 +510,9 @@ public final class NodeService implements CoreApi {
         return serving.saveAnyway(
                 leader -> leader.reconcileSign(request),
                 () -> {
+                    if (!Boolean.TRUE.equals(request.dropRevocations())) {
+                        status.reconcile().requireRevocationsApplied();
+                    }
                     log.state().reports().stream()
                             .filter(ReturnReport::isOpen)
                             .forEach(r ->

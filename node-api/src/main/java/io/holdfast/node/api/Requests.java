@@ -269,8 +269,12 @@ public final class Requests {
      *
      * @param operator taken from the certificate
      * @param reason why, for the audit
+     * @param dropRevocations true to sign although revocations of the returned site are not in force here
      */
-    public record Sign(@Nullable String operator, @Nullable String reason) {}
+    public record Sign(
+            @Nullable String operator,
+            @Nullable String reason,
+            @Nullable Boolean dropRevocations) {}
 
     /**
      * A storage changes its place.

@@ -142,8 +142,8 @@ class DrPages {
         if (!Forms.isOfNow(visit)) {
             return visit.go("/dr?wrong=epoch#report");
         }
-        visit.api().reconcileReport().requireRevocationsApplied();
-        visit.api().reconcileSign(new Requests.Sign(visit.name(), Forms.REASON));
+
+        visit.api().reconcileSign(new Requests.Sign(visit.name(), Forms.REASON, null));
         return visit.done("/dr", "The report is signed");
     }
 
