@@ -7,6 +7,7 @@ import io.holdfast.agent.files.RestoreJob;
 import io.holdfast.agent.files.RestoredCheck;
 import io.holdfast.agent.files.Spare;
 import io.holdfast.agent.files.TreeRemoval;
+import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.RemoteStorage;
 import io.holdfast.agent.proto.v1.EpochNamespace;
@@ -148,6 +149,8 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                             String.valueOf(storage.getMessage()),
                             storage.next(),
                             null));
+        } else if (e instanceof JobFailed) {
+            call.onError(Errors.refused(String.valueOf(e.getMessage()), ""));
         } else {
             call.onError(Errors.fromHandler(e));
         }
