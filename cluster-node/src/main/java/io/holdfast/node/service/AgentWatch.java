@@ -3,7 +3,6 @@ package io.holdfast.node.service;
 import io.holdfast.node.jobs.Scheduler;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.view.Needs.Fact;
-import io.holdfast.replication.state.Awaited;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Endpoint;
@@ -147,7 +146,7 @@ public final class AgentWatch implements AutoCloseable {
                 .filter(client -> state.epoch().site() == site)
                 .filter(_ ->
                         state.backedMicros(id)
-                                .filter(last -> !new Awaited(state).isRevokedSince(id, last))
+                                .filter(last -> !state.revokedSince().test(id, last))
                                 .isPresent())
                 .filter(client -> RecordView.unbacked(client.view(), site).isEmpty())
                 .filter(client -> Scheduler.schedule(lookup, client).isPresent())
