@@ -26,13 +26,13 @@ import javax.net.ssl.X509ExtendedTrustManager;
 final class Door extends X509ExtendedTrustManager {
     private final TlsMaterial tls;
     private final Predicate<String> isMember;
-    private final X509ExtendedTrustManager storages;
+    private final Alarms alarms;
     private final Set<List<X509Certificate>> admitted = ConcurrentHashMap.newKeySet();
 
     Door(TlsMaterial tls, Predicate<String> isMember, Alarms alarms) {
         this.tls = tls;
         this.isMember = isMember;
-        this.storages = tls.trustManager(Set.of(PeerIdentity.STORAGE), alarms);
+        this.alarms = alarms;
     }
 
     /** A new one: no session of an earlier door is resumed through it. */
@@ -70,8 +70,17 @@ final class Door extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type)
             throws CertificateException {
-        storages.checkClientTrusted(chain, type);
-        requireMember(PeerIdentity.from(chain[0]));
+        PeerIdentity shown = tls.judge(List.of(chain));
+        if (!shown.role().equals(PeerIdentity.STORAGE)) {
+            // No key is proven yet, and anybody can copy a certificate: so its owner is not named.
+            String message =
+                    "Refused a certificate of role "
+                            + shown.role()
+                            + " at a pool's port. Close that to all but its members";
+            alarms.raise("somebody", Alarms.REQUEST, message);
+            throw new CertificateException(message);
+        }
+        requireMember(shown);
         admitted.add(List.of(chain));
     }
 

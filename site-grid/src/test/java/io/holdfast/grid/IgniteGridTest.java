@@ -197,7 +197,7 @@ class IgniteGridTest {
             }
             floodLeavesFew(port);
         }
-        assertThat(alarms).anyMatch(who -> who.endsWith("/agent/b"));
+        assertThat(alarms).containsOnly("somebody");
         awaitAnswer(a, "b");
 
         Ignite node = Objects.requireNonNull(((IgniteGrid) a).ignite());

@@ -12,6 +12,7 @@ import io.micronaut.http.server.netty.NettyServerCustomizer.ChannelRole;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import jakarta.inject.Singleton;
@@ -19,6 +20,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -33,6 +35,10 @@ import org.jspecify.annotations.Nullable;
 final class Connections
         implements BeanCreatedEventListener<NettyServerCustomizer.Registry>, NettyServerCustomizer {
     static final int MAX_OF_PEER = 100;
+
+    /** Who may have the node buffer a request, before {@link PeerFilter} judges it. */
+    private static final Set<String> ROLES =
+            Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR, PeerIdentity.PORTAL);
 
     /** Of each connection that was let in. */
     private static final AttributeKey<Doorman.Guest> GUEST = AttributeKey.valueOf("holdfast.guest");
@@ -89,11 +95,32 @@ final class Connections
                 .addListener(shaken -> {
                     stranger.closed();
                     if (shaken.isSuccess()) {
-                        PeerIdentity peer = identity(tls);
-                        guest(channel).ifPresent(guest -> guest.proven(peer));
-                        count(channel, peer);
+                        admit(channel, tls);
                     }
                 });
+    }
+
+    /** Not within the handshake: anybody can show another's certificate there, and the alarm would name that one. */
+    private void admit(Channel channel, SslHandler tls) {
+        PeerIdentity peer = identity(tls);
+        if (ROLES.contains(peer.role())) {
+            guest(channel).ifPresent(guest -> guest.proven(peer));
+            count(channel, peer);
+            return;
+        }
+        alarms.raise(
+                peer.uri(),
+                Alarms.REQUEST,
+                "Refused " + peer + ": the REST API is for operators, nodes and portals");
+        channel.pipeline()
+                .addAfter(channel.pipeline().context(tls).name(), "unheard", new Unheard());
+        cut(channel);
+    }
+
+    /** Drops what came together with the end of a handshake. */
+    private static final class Unheard extends SimpleChannelInboundHandler<Object> {
+        @Override
+        protected void channelRead0(ChannelHandlerContext context, Object bytes) {}
     }
 
     /** What a listener reads are new connections. */

@@ -1,6 +1,5 @@
 package io.holdfast.node.rest;
 
-import io.holdfast.agent.Alarms;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.micronaut.context.annotation.Replaces;
@@ -12,25 +11,21 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import jakarta.inject.Singleton;
 import java.util.Optional;
-import java.util.Set;
 import javax.net.ssl.SSLException;
 
 /**
  * The TLS of the server: the node's own key from memory, and clients of the same cluster whose
- * certificate is valid now. Only operators, nodes and portals may shake hands: whoever has, may have the node
- * buffer a request before {@link PeerFilter} judges it.
+ * certificate is valid now. Their roles are judged by {@link Connections}, once they have proven their keys.
  */
 @Singleton
 @Replaces(CertificateProvidedSslBuilder.class)
 final class MutualTls implements ServerSslBuilder {
     private final ServerSslConfiguration configuration;
     private final TlsMaterial tls;
-    private final Alarms alarms;
 
-    MutualTls(ServerSslConfiguration configuration, TlsMaterial tls, Alarms alarms) {
+    MutualTls(ServerSslConfiguration configuration, TlsMaterial tls) {
         this.configuration = configuration;
         this.tls = tls;
-        this.alarms = alarms;
     }
 
     @Override
@@ -43,13 +38,7 @@ final class MutualTls implements ServerSslBuilder {
         try {
             return Optional.of(
                     SslContextBuilder.forServer(tls.keyManager())
-                            .trustManager(
-                                    tls.trustManager(
-                                            Set.of(
-                                                    PeerIdentity.NODE,
-                                                    PeerIdentity.OPERATOR,
-                                                    PeerIdentity.PORTAL),
-                                            alarms))
+                            .trustManager(tls.trustManager(PeerIdentity.ROLES))
                             .clientAuth(ClientAuth.REQUIRE)
                             .protocols("TLSv1.3")
                             .build());

@@ -14,12 +14,17 @@ import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -49,19 +54,50 @@ class ConnectionsTest {
                 .createSocket("127.0.0.1", port);
     }
 
+    private RestServer serve() throws IOException {
+        return RestServer.start(
+                "127.0.0.1",
+                0,
+                node,
+                new FakeNodeApi("l1", "ACTIVE", true),
+                (subject, kind, _) -> alarms.add(kind + " " + subject),
+                (_, _) -> {},
+                InstantSource.system());
+    }
+
+    @Test
+    void anAlarmNamesOnlyWhoHasProvenHisKey() throws Exception {
+        TlsMaterial evil = pki.of(PeerIdentity.AGENT, "evil");
+        char[] password = {'x'};
+        KeyStore copied = KeyStore.getInstance("PKCS12");
+        copied.load(null, null);
+        copied.setKeyEntry(
+                "x",
+                evil.key(),
+                password,
+                pki.of(PeerIdentity.AGENT, "victim").chain().toArray(Certificate[]::new));
+        KeyManagerFactory keys = KeyManagerFactory.getInstance("SunX509");
+        keys.init(copied, password);
+        SSLContext posing = SSLContext.getInstance("TLSv1.3");
+        posing.init(
+                keys.getKeyManagers(),
+                new TrustManager[] {evil.trustManager(Set.of(PeerIdentity.NODE))},
+                null);
+        try (RestServer server = serve();
+                Socket asVictim =
+                        posing.getSocketFactory().createSocket("127.0.0.1", server.port());
+                Socket asHimself = connect(evil, server.port())) {
+            assertThat(isAnswered(asVictim)).isFalse();
+            assertThat(isAnswered(asHimself)).isFalse();
+            assertThat(alarms).containsExactly("request " + evil.identity().uri());
+        }
+    }
+
     @Test
     void aPeerHasSoManyConnectionsAndTakesNobodyElses() throws Exception {
         TlsMaterial ada = pki.of(PeerIdentity.OPERATOR, "ada");
         List<Socket> open = new ArrayList<>();
-        try (RestServer server =
-                RestServer.start(
-                        "127.0.0.1",
-                        0,
-                        node,
-                        new FakeNodeApi("l1", "ACTIVE", true),
-                        (subject, kind, _) -> alarms.add(kind + " " + subject),
-                        (_, _) -> {},
-                        InstantSource.system())) {
+        try (RestServer server = serve()) {
             for (int i = 0; i < Connections.MAX_OF_PEER; i++) {
                 open.add(connect(ada, server.port()));
                 assertThat(isAnswered(open.getLast())).isTrue();

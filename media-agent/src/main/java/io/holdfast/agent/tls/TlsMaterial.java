@@ -297,28 +297,12 @@ public final class TlsMaterial {
 
     /**
      * Trusts peers of the same cluster whose certificates are valid and not revoked, and whose role is among
-     * {@code roles}; on both ends, whatever their host names.
+     * {@code roles}; on both ends, whatever their host names. It is asked before the peer has proven its key, so what it
+     * refuses must not be held against the certificate's owner.
      */
     public X509ExtendedTrustManager trustManager(Set<String> roles) {
-        return trustManager(roles, (_, _, _) -> {});
-    }
-
-    /**
-     * The same, for a server.
-     *
-     * @param alarms told of peers of this cluster that have another role, and no business here
-     */
-    public X509ExtendedTrustManager trustManager(Set<String> roles, Alarms alarms) {
         Set<String> expected = Set.copyOf(roles);
-        return new IdentityTrustManager((peers, _) -> {
-            PeerIdentity peer = judge(peers);
-            try {
-                requireRole(peer, expected);
-            } catch (CertificateException e) {
-                alarms.raise(peer.uri(), Alarms.REQUEST, String.valueOf(e.getMessage()));
-                throw e;
-            }
-        });
+        return new IdentityTrustManager((peers, _) -> identify(peers, expected));
     }
 
     /** Whom one means by an address. */
