@@ -15,7 +15,8 @@ import javax.net.ssl.SSLException;
 
 /**
  * The TLS of the server: the node's own key from memory, and clients of the same cluster whose
- * certificate is valid now. Their roles are judged by {@link Connections}, once they have proven their keys.
+ * certificate is valid now. A rehearsal is refused here; other roles are judged by
+ * {@link Connections}, once they have proven their keys.
  */
 @Singleton
 @Replaces(CertificateProvidedSslBuilder.class)
@@ -38,7 +39,7 @@ final class MutualTls implements ServerSslBuilder {
         try {
             return Optional.of(
                     SslContextBuilder.forServer(tls.keyManager())
-                            .trustManager(tls.trustManager(PeerIdentity.ROLES))
+                            .trustManager(tls.trustManager(PeerIdentity.PRODUCTION))
                             .clientAuth(ClientAuth.REQUIRE)
                             .protocols("TLSv1.3")
                             .build());

@@ -44,6 +44,9 @@ public record PeerIdentity(UUID cluster, String role, String id) {
     public static final Set<String> ROLES =
             Set.of(NODE, STORAGE, AGENT, OPERATOR, PORTAL, REHEARSAL);
 
+    /** All of them but {@link #REHEARSAL}. */
+    public static final Set<String> PRODUCTION = Set.of(NODE, STORAGE, AGENT, OPERATOR, PORTAL);
+
     /** In a gRPC handler of {@link GrpcServerHost}: who calls. */
     public static final Context.Key<PeerIdentity> CURRENT = Context.key("holdfast-peer");
 

@@ -220,13 +220,7 @@ public final class TlsMaterial {
      * rehearsal}. Host names are not compared; identities are.
      */
     public SSLContext sslContext() {
-        return sslContext(
-                Set.of(
-                        PeerIdentity.NODE,
-                        PeerIdentity.STORAGE,
-                        PeerIdentity.AGENT,
-                        PeerIdentity.OPERATOR,
-                        PeerIdentity.PORTAL));
+        return sslContext(PeerIdentity.PRODUCTION);
     }
 
     /** The same, for peers of these roles only. */
