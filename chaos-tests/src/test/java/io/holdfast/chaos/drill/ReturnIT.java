@@ -1,16 +1,24 @@
 package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.chaos.cluster.Commands;
 import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.chaos.workload.TreeChanges;
 import io.holdfast.node.api.Level;
 import io.holdfast.node.api.LossLedgerView;
+import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.ReconcileView;
+import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.client.RestClient;
+import io.holdfast.node.rest.TlsIdentity;
+import io.holdfast.standard.Endpoint;
+import java.net.http.HttpClient;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -32,6 +40,7 @@ class ReturnIT {
             String both = cluster.local(90);
             String onlyThere = cluster.local(91);
             String same = cluster.local(92);
+            holdfast.addClient("lap", cluster.source, "--address", cluster.local(23) + ":3456");
             holdfast.addReplication(both, cluster.dr(90));
             holdfast.addReplication(same, cluster.dr(92));
             TreeDigest before = TreeDigest.of(cluster.source);
@@ -50,6 +59,7 @@ class ReturnIT {
             holdfast.addReplication(both, cluster.dr(95));
             holdfast.addReplication(onlyThere, cluster.dr(91));
             holdfast.addReplication(same, cluster.dr(96));
+            cluster.says(0, "client", "revoke", "lap", "--reason", "stolen", "--yes");
             UUID unseen = cluster.backup();
             assertThat(cluster.says(0, "jobs")).contains("COMPLETE, waiting for dr-data");
             cluster.processes.kill(List.of("l1", "agent-crit-local"));
@@ -61,7 +71,10 @@ class ReturnIT {
             assertThat(preflight.replication()).isEqualTo("SYNC");
             assertThat(preflight.replicationSince()).isNotNull();
             assertThat(preflight.goOn()).containsExactly(SmallCluster.CLIENT);
-            assertThat(preflight.unmapped()).isEmpty();
+            assertThat(preflight.unmapped())
+                    .singleElement()
+                    .asString()
+                    .contains("client 'lap'", "no DR address");
             holdfast.failover();
             LossLedgerView ledger = holdfast.lossLedger();
             assertThat(ledger.complete()).isFalse();
@@ -107,7 +120,9 @@ class ReturnIT {
 
             // The report is whole, and stands in the way.
             assertThat(returned.needsSignature()).isTrue();
+            theLeaderSignsNoRevocationAway(cluster);
             assertThat(returned.settings())
+                    .filteredOn(one -> !one.type().equals("revocation"))
                     .extracting(
                             ReconcileView.Setting::resource, ReconcileView.Setting::classification)
                     .containsExactlyInAnyOrder(
@@ -147,6 +162,17 @@ class ReturnIT {
             cluster.restoresTo(piece, before, "first");
             cluster.restoresTo(unseen, late, "unseen");
             cluster.restoresTo(drPiece, atDr, "dr");
+        }
+    }
+
+    private static void theLeaderSignsNoRevocationAway(SmallCluster cluster) throws Exception {
+        TlsMaterial tls = TlsMaterial.load(cluster.folder.resolve("cluster/operator/identity"));
+        try (HttpClient pool = TlsIdentity.pool(tls)) {
+            NodeApi api =
+                    RestClient.of(pool, new TlsIdentity(tls), Endpoint.of(cluster.dr(4), 8443))
+                            .api();
+            assertThatThrownBy(() -> api.reconcileSign(new Requests.Sign(null, "unread", null)))
+                    .hasMessageContaining("is not in force here");
         }
     }
 
