@@ -11,7 +11,9 @@ import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.Tickets;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.standard.PolicyResource;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -54,6 +56,7 @@ final class Sessions {
 
         private final Spent spent;
         private final Share share;
+        private final Duration lock;
         private final AtomicInteger uses = new AtomicInteger();
         private final long since;
         private volatile long lastUse;
@@ -78,6 +81,7 @@ final class Sessions {
             this.ticket = ticket;
             this.spent = spent;
             this.share = share;
+            this.lock = PolicyResource.lock(ticket.getFields().getOptionalMap());
             this.times = times;
             this.store = opening.open(id, purpose, ticket);
             this.since = now;
@@ -123,7 +127,7 @@ final class Sessions {
 
         /** Free bytes that the client must leave on the disk. */
         long leaves(ChunkStore.Usage usage) {
-            return share.leavesBytes(usage, spent.margin);
+            return share.leavesBytes(usage, lock, spent.margin);
         }
 
         /** Chunks that the client must leave room for in the store's index. */

@@ -1,7 +1,9 @@
 package io.holdfast.agent.storage;
 
+import com.google.common.math.LongMath;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.Payer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -98,7 +100,17 @@ public final class Share implements Payer {
      * than a quarter of the disk.
      */
     public static long keptFor(long usualDay, long disk) {
-        return usualDay <= 0 ? 0 : Math.min(DAYS * Math.min(usualDay, disk) + disk / 20, disk / 4);
+        return keptFor(usualDay, disk, Duration.ZERO);
+    }
+
+    /** What is sent under a lock can be deleted that much later; then up to half of the disk. */
+    private static long keptFor(long usualDay, long disk, Duration lock) {
+        if (usualDay <= 0) {
+            return 0;
+        }
+        long weeks = Math.min(DAYS * Math.min(usualDay, disk) + disk / 20, disk / 4);
+        return weeks
+                + Math.min(LongMath.saturatedMultiply(lock.toDays(), usualDay), disk / 2 - weeks);
     }
 
     /**
@@ -106,7 +118,11 @@ public final class Share implements Payer {
      * refused only where little is free. As many as it has sent at all, but no more than a fiftieth. And on a day on which it sends
      * more than all others usually do: all that it has sent beyond that on any day, but no more than is {@link #keptFor} them.
      */
-    public synchronized long leavesBytes(long disk) {
+    public long leavesBytes(long disk) {
+        return leavesBytes(disk, Duration.ZERO);
+    }
+
+    private synchronized long leavesBytes(long disk, Duration lock) {
         long beyond = 0;
         if (days[0] > othersDay) {
             for (long sent : days) {
@@ -114,13 +130,13 @@ public final class Share implements Payer {
             }
         }
         return Math.max(
-                Math.min(beyond, keptFor(othersDay, disk)),
+                Math.min(beyond, keptFor(othersDay, disk, lock)),
                 Math.max(Math.min(days[0], disk / 10), Math.min(bytes, disk / 50)));
     }
 
-    /** Free bytes that a client must leave on a disk, with a margin of 0 to 1 hundredth more. */
-    long leavesBytes(ChunkStore.Usage usage, double margin) {
-        return Math.max(usage.reservedBytes(), leavesBytes(usage.diskBytes()))
+    /** Free bytes that a client must leave on a disk with a backup under this lock, and a margin of 0 to 1 hundredth more. */
+    long leavesBytes(ChunkStore.Usage usage, Duration lock, double margin) {
+        return Math.max(usage.reservedBytes(), leavesBytes(usage.diskBytes(), lock))
                 + (long) (margin * Math.min(usage.diskBytes() / 100, MOST_MARGIN_BYTES));
     }
 
@@ -130,16 +146,16 @@ public final class Share implements Payer {
         return leavesFrames(all) + (long) (margin * all / 100);
     }
 
-    /** Whether a store has room for this client that no job of it would be refused, whatever its margin. */
+    /** Whether a store has room for this client that no job of it without a lock would be refused, whatever its margin. */
     @Override
     public boolean hasRoom(ChunkStore.Usage usage) {
-        return usage.freeBytes() > leavesBytes(usage, 1)
+        return usage.freeBytes() > leavesBytes(usage, Duration.ZERO, 1)
                 && usage.freeFrames() > leavesFrames(usage, 1);
     }
 
     /** Free bytes beyond those that a client must leave who has sent very much. */
     static long spareBytes(ChunkStore.Usage usage) {
-        return Math.max(0, usage.freeBytes() - heaviest().leavesBytes(usage, 1));
+        return Math.max(0, usage.freeBytes() - heaviest().leavesBytes(usage, Duration.ZERO, 1));
     }
 
     /** The same of the index. */

@@ -17,13 +17,15 @@ class SharesTest {
     private long nanos;
     private final Shares shares = new Shares(() -> nanos, Instant.parse("2026-03-01T00:00:00Z"));
     private long free = DISK;
+    private Duration lock = Duration.ZERO;
 
     /** As a job with the widest margin is taken. @return whether all of it */
     private boolean sends(String client, int gigabytes) {
         Share share = shares.of(client);
         for (int i = 0; i < gigabytes; i++) {
             share.sent(1, GB);
-            if (!share.hasRoom(new ChunkStore.Usage(0, 0, 0, free - GB, DISK, 1 << 30))) {
+            var usage = new ChunkStore.Usage(0, 0, 0, free - GB, DISK, 1 << 30);
+            if (usage.freeBytes() <= share.leavesBytes(usage, lock, 1)) {
                 return false;
             }
             free -= GB;
@@ -64,8 +66,17 @@ class SharesTest {
         othersGoOnFor(9);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {10_000, 1_000})
+    void underALockOthersGoOnForItsTimeToo(int aDay) {
+        lock = Duration.ofDays(21);
+        othersGoOnUntilAFloodIsDeletedHoweverItIsSpread(aDay);
+        othersGoOnFor(21);
+    }
+
     @Test
     void aFirstBackupTakesNineTenthsOfANewStore() {
+        lock = Duration.ofDays(365);
         assertThat(sends("big", 8_990)).isTrue();
     }
 
