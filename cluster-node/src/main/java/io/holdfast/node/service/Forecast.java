@@ -4,6 +4,7 @@ import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.RetentionView;
+import io.holdfast.node.jobs.Quota;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.view.ScheduledBackups;
 import io.holdfast.node.view.Views;
@@ -24,6 +25,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -129,6 +131,33 @@ final class Forecast {
                         before.view(Identifier.parse(logical), Site.DR).physical() != null)
                 .sorted()
                 .toList();
+    }
+
+    /** A sentence when clients get a lock, or lose their quota under one: nobody can delete their flood in time. */
+    static Optional<String> unbounded(RecordView before, RecordView after) {
+        List<String> names =
+                after.clients().stream()
+                        .filter(now -> isUnbounded(after, now))
+                        .filter(now ->
+                                before.client(now.id())
+                                        .filter(was -> isUnbounded(before, was))
+                                        .isEmpty())
+                        .map(client -> client.view().name())
+                        .sorted()
+                        .toList();
+        return names.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        "Locked and without a quota: "
+                                + Harm.some(names)
+                                + ". A thief of one can fill the store for the lock's time, so that the others' backups fail. Set --quota SIZE.");
+    }
+
+    private static boolean isUnbounded(RecordView record, RecordView.Client client) {
+        return !record.policy(client).lock().isZero()
+                && !client.view().isDevice()
+                && !client.view().retired()
+                && Quota.limit(record, client).isEmpty();
     }
 
     /** Policies that lock for longer than before, with their locks. */

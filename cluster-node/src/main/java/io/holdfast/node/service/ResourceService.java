@@ -289,9 +289,11 @@ final class ResourceService {
                 Forecast.unreachable(before, after),
                 Forecast.dropped(before, after),
                 Forecast.locked(before, after),
-                Stream.concat(
+                Stream.of(
+                                Forecast.unbounded(before, after).stream(),
                                 Weakening.of(before, after).stream(),
                                 PoolNotes.of(before, after).stream())
+                        .flatMap(lines -> lines)
                         .toList());
     }
 

@@ -88,6 +88,21 @@ class ForecastTest {
     }
 
     @Test
+    void aLockWithoutAQuotaIsToldWhenItComesAbout() {
+        Resource policy = first(Resource.Type.POLICY);
+        Resource locking = ResourceView.of(policy, -1).with("lock", "P30D").toResource();
+        RecordView before = RecordView.in(now);
+        RecordView open = RecordView.in(after(put(policy, "lock", "P30D")));
+        RecordView bounded = RecordView.in(after(put(locking, "quota", "500000000000")));
+        assertThat(refused).isEmpty();
+        assertThat(Forecast.unbounded(before, open).orElseThrow())
+                .contains(first(Resource.Type.CLIENT).name(), "--quota");
+        assertThat(Forecast.unbounded(bounded, open)).isPresent();
+        assertThat(Forecast.unbounded(before, bounded)).isEmpty();
+        assertThat(Forecast.unbounded(open, open)).isEmpty();
+    }
+
+    @Test
     void whatExpiresIsCountedByClient() {
         UUID old = new UUID(0, 1);
         List<RetentionView.Piece> before =
