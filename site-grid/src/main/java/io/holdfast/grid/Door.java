@@ -67,51 +67,59 @@ final class Door extends X509ExtendedTrustManager {
         }
     }
 
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type)
-            throws CertificateException {
+    private void admit(X509Certificate[] chain, Socket socket) throws CertificateException {
         PeerIdentity shown = tls.judge(List.of(chain));
         if (!shown.role().equals(PeerIdentity.STORAGE)) {
             // No key is proven yet, and anybody can copy a certificate: so its owner is not named.
+            String address = socket.getInetAddress().getHostAddress();
             String message =
-                    "Refused a certificate of role "
-                            + shown.role()
-                            + " at a pool's port. Close that to all but its members";
-            alarms.raise("somebody", Alarms.REQUEST, message);
+                    "Refused a certificate of role %s from %s at a pool's port. That is a member's address: look what else runs there"
+                            .formatted(shown.role(), address);
+            alarms.raise("address " + address, Alarms.REQUEST, message);
             throw new CertificateException(message);
         }
         requireMember(shown);
         admitted.add(List.of(chain));
     }
 
+    private static CertificateException noSocket() {
+        return new CertificateException("A pool's grid shakes hands on sockets alone");
+    }
+
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
             throws CertificateException {
-        checkClientTrusted(chain, type);
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
-            throws CertificateException {
-        checkClientTrusted(chain, type);
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type)
-            throws CertificateException {
-        checkClientTrusted(chain, type);
+        admit(chain, socket);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
             throws CertificateException {
-        checkClientTrusted(chain, type);
+        admit(chain, socket);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type)
+            throws CertificateException {
+        throw noSocket();
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+            throws CertificateException {
+        throw noSocket();
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type)
+            throws CertificateException {
+        throw noSocket();
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
             throws CertificateException {
-        checkClientTrusted(chain, type);
+        throw noSocket();
     }
 
     @Override

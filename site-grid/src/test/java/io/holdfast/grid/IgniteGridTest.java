@@ -197,7 +197,7 @@ class IgniteGridTest {
             }
             floodLeavesFew(port);
         }
-        assertThat(alarms).containsOnly("somebody");
+        assertThat(alarms).isNotEmpty().allMatch(who -> who.startsWith("address 127."));
         awaitAnswer(a, "b");
 
         Ignite node = Objects.requireNonNull(((IgniteGrid) a).ignite());
