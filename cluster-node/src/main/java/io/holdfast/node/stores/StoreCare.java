@@ -200,7 +200,9 @@ public final class StoreCare implements AutoCloseable {
             ClusterState state, Endpoint own, Site site, Predicate<JobRecord> stored) {
         RecordView lookup = RecordView.in(state);
         Set<UUID> lost = state.lostPieces();
-        Optional<Endpoint> name = Pools.nameOf(state, own);
+        // A member that leaves gets no new piece, and the others answer for the old ones.
+        Optional<Endpoint> name =
+                Pools.nameOf(state, own).filter(_ -> !Pools.isLeaving(state, own));
         Set<ChunkId> pieces = new HashSet<>();
         for (JobRecord job : state.jobs()) {
             boolean here =

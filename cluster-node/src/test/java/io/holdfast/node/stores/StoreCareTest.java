@@ -10,6 +10,9 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.PoolMap;
+import io.holdfast.standard.PoolMap.Member;
+import io.holdfast.standard.PoolResource;
 import io.holdfast.standard.Site;
 import java.time.Instant;
 import java.util.List;
@@ -56,6 +59,28 @@ class StoreCareTest {
         Endpoint atDr = cluster.lookup().at(STORAGE, Site.DR).orElseThrow();
         assertThat(StoreCare.stored(cluster.state(), STORAGE, Site.LOCAL)).containsOnly(both, made);
         assertThat(StoreCare.stored(cluster.state(), atDr, Site.DR)).containsOnly(both);
+    }
+
+    @Test
+    void nothingIsExpectedOfAMemberThatLeavesItsPool() {
+        ChunkId piece = protectedPiece(1).pieceHeader().orElseThrow();
+        Member stays = new Member("l1", STORAGE);
+        Member leaves = new Member("l4", Endpoint.parse("127.10.11.48:6543"));
+        PoolResource shrinking =
+                PoolResource.of(stays)
+                        .wish(List.of(stays, leaves), PoolMap.RENDEZVOUS)
+                        .switched()
+                        .wish(List.of(stays), PoolMap.RENDEZVOUS);
+        cluster.put(shrinking.toResource(new UUID(9, 9)));
+        assertThat(proven(leaves.endpoint(), Site.LOCAL)).contains(Set.of(piece));
+
+        cluster.put(shrinking.switched().toResource(new UUID(9, 9)));
+        assertThat(proven(leaves.endpoint(), Site.LOCAL)).contains(Set.of());
+        assertThat(
+                        StoreCare.expected(
+                                cluster.state(), leaves.endpoint(), Site.LOCAL, new UUID(1, 1)))
+                .isEmpty();
+        assertThat(proven(STORAGE, Site.LOCAL)).contains(Set.of(piece));
     }
 
     @Test
