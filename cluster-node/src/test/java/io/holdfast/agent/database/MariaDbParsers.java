@@ -4,6 +4,7 @@ import io.holdfast.agent.database.MariaDbTable.Column;
 import io.holdfast.agent.database.MariaDbTable.Kind;
 import io.holdfast.agent.piece.JobFailed;
 import java.io.ByteArrayInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -43,6 +44,25 @@ public final class MariaDbParsers {
             }
         } catch (JobFailed e) {
             throw new AssertionError("refused after the survey", e);
+        }
+    }
+
+    /** Keeps the part of database {@code a}. That must be as long as the survey says, and be whole events. */
+    public static void ownBinlog(byte[] log) throws IOException {
+        OwnBinlog own = new OwnBinlog(new LoggedDatabase("a"), new ByteArrayInputStream(log));
+        BinlogWalk walk =
+                new BinlogWalk(
+                        new ByteArrayInputStream(
+                                own.kept(new ByteArrayInputStream(log)).readAllBytes()));
+        try {
+            while (walk.next().isPresent()) {
+                // Only its end counts.
+            }
+        } catch (EOFException e) {
+            throw new AssertionError("what is kept breaks off", e);
+        }
+        if (walk.end() != own.size()) {
+            throw new AssertionError(walk.end() + " bytes are kept, not " + own.size());
         }
     }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.agent.database.MariaDbParsers;
 import io.holdfast.agent.piece.JobFailed;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,12 +31,16 @@ final class MariaDbTargets {
     private MariaDbTargets() {}
 
     static List<Target> all() throws IOException {
+        byte[] xa = Files.readAllBytes(LOGS.resolve("xa"));
+        byte[] packed = Files.readAllBytes(LOGS.resolve("packed"));
         return List.of(
-                target(
-                        "mariadb-binlog",
-                        MariaDbParsers::binlog,
-                        Files.readAllBytes(LOGS.resolve("xa")),
-                        Files.readAllBytes(LOGS.resolve("packed"))),
+                target("mariadb-binlog", MariaDbParsers::binlog, xa, packed),
+                new Target(
+                        "mariadb-own-binlog",
+                        List.of(xa, packed),
+                        Optional.empty(),
+                        MariaDbParsers::ownBinlog,
+                        Set.of(JobFailed.class, EOFException.class)),
                 target("mariadb-rows", MariaDbParsers::rows, ROWS.getBytes(UTF_8)));
     }
 

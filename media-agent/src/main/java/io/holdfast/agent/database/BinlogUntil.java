@@ -3,9 +3,7 @@ package io.holdfast.agent.database;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.io.ByteStreams;
 import io.holdfast.agent.piece.JobFailed;
-import io.holdfast.agent.stream.Blocks;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,7 +12,6 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -64,16 +61,14 @@ final class BinlogUntil {
     Log survey(String name, InputStream in, long start) throws IOException {
         Log log = new Log(name);
         Transaction open = null;
-        boolean mayBreakOff = false;
-        long position = BinlogEvent.FIRST;
+        BinlogWalk walk = new BinlogWalk(in);
         try {
-            ByteStreams.skipFully(in, BinlogEvent.FIRST);
             while (!reached) {
-                BinlogEvent event = BinlogEvent.read(in).orElse(null);
+                BinlogEvent event = walk.next().orElse(null);
                 if (event == null) {
                     break;
                 }
-                mayBreakOff |= position == BinlogEvent.FIRST && event.saysInUse();
+                long position = walk.end() - event.size();
                 if (event.begins()) {
                     open = new Transaction(log, event, position >= start);
                 } else if (event.isIncident() && position >= start && !isLate(event)) {
@@ -85,16 +80,12 @@ final class BinlogUntil {
                 } else if (open != null) {
                     open.add(event);
                 }
-                ByteStreams.skipFully(in, event.unread());
-                position += event.size();
             }
         } catch (EOFException e) {
-            if (!mayBreakOff) {
-                throw BinlogEvent.damaged();
-            }
+            throw BinlogEvent.damaged();
         }
         // The decoder rolls back a transaction that has no end.
-        log.end = position;
+        log.end = walk.end();
         return log;
     }
 
@@ -214,68 +205,41 @@ final class BinlogUntil {
 
         /** A log of these transactions alone, made of the same bytes as the survey has read. */
         InputStream chosen(InputStream in) {
-            return new Chosen(ByteStreams.limit(in, end), chosen);
+            return new Chosen(in, end, chosen);
         }
     }
 
-    private static final class Chosen extends Blocks {
-        private final InputStream in;
+    private static final class Chosen extends EditedBinlog {
         private final BitSet chosen;
-        private long unread = BinlogEvent.FIRST;
         private int number = -1;
         private boolean xa;
 
-        Chosen(InputStream in, BitSet chosen) {
-            this.in = in;
+        Chosen(InputStream in, long end, BitSet chosen) {
+            super(in, end);
             this.chosen = chosen;
         }
 
         @Override
-        protected byte[] next() throws IOException {
-            if (unread > 0) {
-                byte[] part = in.readNBytes((int) Math.min(unread, BinlogEvent.MOST_BYTES));
-                unread -= part.length;
-                return part;
-            }
-            while (number < chosen.length()) {
-                Optional<BinlogEvent> event = BinlogEvent.read(in);
-                if (event.isEmpty()) {
-                    break;
-                }
-                byte[] played = played(event.get());
-                if (played.length > 0) {
-                    return played;
-                }
-            }
-            return END;
+        boolean isOver() {
+            return number >= chosen.length();
         }
 
-        /** What stands for an event. Those before the first transaction describe the log. */
-        private byte[] played(BinlogEvent event) throws IOException {
+        /** The events before the first transaction describe the log. */
+        @Override
+        byte[] edit(BinlogEvent event) throws IOException {
             if (event.begins()) {
                 number++;
                 xa = event.beginsXa();
             }
-            byte[] instead;
             if ((number >= 0 && !chosen.get(number))
                     || event.isIncident()
                     || (xa && event.statement().startsWith("XA END "))) {
-                instead = END;
-            } else if (xa && event.begins()) {
-                instead = event.asPlainBegin();
-            } else if (xa && event.isXaPrepare()) {
-                instead = event.asCommit();
-            } else {
-                unread = event.unread();
-                return event.head();
+                return replace(event, END);
             }
-            ByteStreams.skipFully(in, event.unread());
-            return instead;
-        }
-
-        @Override
-        public void close() throws IOException {
-            in.close();
+            if (xa && event.begins()) {
+                return replace(event, event.asPlainBegin());
+            }
+            return xa && event.isXaPrepare() ? replace(event, event.asCommit()) : keep(event);
         }
     }
 }

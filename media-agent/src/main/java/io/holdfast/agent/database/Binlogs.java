@@ -120,9 +120,10 @@ record Binlogs(MariaDb server, Path folder) {
         if (files.isEmpty()) {
             throw new JobFailed("the server no longer lists its log " + from.group(1));
         }
+        LoggedDatabase logged = new LoggedDatabase(database);
         for (String[] file : files) {
             var _ = birth(file[0]);
-            addFile(new LoggedDatabase(database), file[0], Long.parseLong(file[1]), logs);
+            addFile(logged, file[0], Long.parseLong(file[1]), logs);
         }
     }
 

@@ -1,13 +1,10 @@
 package io.holdfast.agent.database;
 
-import com.google.common.io.ByteStreams;
 import io.holdfast.agent.piece.JobFailed;
-import io.holdfast.agent.stream.Blocks;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.BitSet;
-import java.util.Optional;
 
 /**
  * A binary log as the backup of one database keeps it. The server may be that of several clients' stand-ins, so the rows and
@@ -23,7 +20,7 @@ final class OwnBinlog {
     /** By the numbers of transactions, from 1 on; 0 stands for the events before them, which describe the log. */
     private final BitSet own = new BitSet();
 
-    private long end = BinlogEvent.FIRST;
+    private final long end;
 
     /**
      * Reads the log once: a transaction's statement comes before the name of its table.
@@ -33,26 +30,16 @@ final class OwnBinlog {
     OwnBinlog(LoggedDatabase database, InputStream in) throws IOException {
         this.database = database;
         own.set(0);
-        boolean mayBreakOff = false;
-        try {
-            ByteStreams.skipFully(in, BinlogEvent.FIRST);
-            int number = 0;
-            for (var next = BinlogEvent.read(in); next.isPresent(); next = BinlogEvent.read(in)) {
-                BinlogEvent event = next.get();
-                mayBreakOff |= end == BinlogEvent.FIRST && event.saysInUse();
-                if (event.begins()) {
-                    number++;
-                } else if (database.owns(event)) {
-                    own.set(number);
-                }
-                ByteStreams.skipFully(in, event.unread());
-                end += event.size();
-            }
-        } catch (EOFException e) {
-            if (!mayBreakOff) {
-                throw e;
+        BinlogWalk walk = new BinlogWalk(in);
+        int number = 0;
+        for (var next = walk.next(); next.isPresent(); next = walk.next()) {
+            if (next.get().begins()) {
+                number++;
+            } else if (database.owns(next.get())) {
+                own.set(number);
             }
         }
+        this.end = walk.end();
     }
 
     /** Of {@link #kept}, in bytes: up to the end of the last whole event. */
@@ -60,39 +47,24 @@ final class OwnBinlog {
         return end;
     }
 
-    /** What is kept, made of the same bytes once more. The caller closes {@code in}. */
+    /** What is kept, made of the same bytes once more. */
     InputStream kept(InputStream in) {
-        return new Kept(ByteStreams.limit(in, end));
+        return new Kept(in);
     }
 
-    private final class Kept extends Blocks {
-        private final InputStream in;
-        private long unread = BinlogEvent.FIRST;
-        private boolean keeps = true;
+    private final class Kept extends EditedBinlog {
         private int number;
 
         Kept(InputStream in) {
-            this.in = in;
+            super(in, end);
         }
 
         @Override
-        protected byte[] next() throws IOException {
-            if (unread > 0) {
-                byte[] part = in.readNBytes((int) Math.min(unread, BinlogEvent.MOST_BYTES));
-                unread -= part.length;
-                return keeps ? part : new byte[part.length];
-            }
-            Optional<BinlogEvent> next = BinlogEvent.read(in);
-            if (next.isEmpty()) {
-                return END;
-            }
-            BinlogEvent event = next.get();
+        byte[] edit(BinlogEvent event) throws JobFailed {
             if (event.begins()) {
                 number++;
             }
-            unread = event.unread();
-            keeps = own.get(number) || isAskedOfOthers(event);
-            return keeps ? event.head() : event.blankHead();
+            return own.get(number) || isAskedOfOthers(event) ? keep(event) : blank(event);
         }
 
         private boolean isAskedOfOthers(BinlogEvent event) throws JobFailed {
