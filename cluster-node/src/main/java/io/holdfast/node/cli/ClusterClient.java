@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.ApiException;
@@ -108,10 +109,21 @@ final class ClusterClient implements AutoCloseable {
      * Opens the operator's identity.
      *
      * @param notes takes lines for people: what is waited for
-     * @throws Problem when it has expired
+     * @throws Problem when it has expired, or is an agent's or a storage's
      */
     static ClusterClient open(OperatorContext context, Consumer<String> notes) throws IOException {
         TlsMaterial tls = TlsMaterial.load(context.identity());
+        if (Set.of(PeerIdentity.AGENT, PeerIdentity.STORAGE).contains(tls.identity().role())) {
+            // A node would hang up without a word, and raise an alarm.
+            throw new Problem(
+                    ExitCode.REFUSED,
+                    "The certificate in "
+                            + context.identity()
+                            + " is of role "
+                            + tls.identity().role()
+                            + ", which may give no command; nothing was done.",
+                    "Use an operator's context: --context FILE. For a new one: holdfast operator add --help.");
+        }
         java.time.Instant end = tls.chain().get(0).getNotAfter().toInstant();
         if (InstantSource.system().instant().isAfter(end)) {
             throw new Problem(

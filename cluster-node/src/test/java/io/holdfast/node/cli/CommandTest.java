@@ -1574,6 +1574,16 @@ class CommandTest {
     }
 
     @Test
+    void aContextWithAStoragesCertificateIsToldSo() throws Exception {
+        ObjectNode wrong = (ObjectNode) new ObjectMapper().readTree(context.toFile());
+        wrong.put("identity", cluster.resolve("nodes/l1/storage-identity").toString());
+        Path file = Files.writeString(context.resolveSibling("wrong.json"), wrong.toString());
+        Result r = holdfast("status", "--context", file.toString());
+        assertThat(r.code()).isEqualTo(ExitCode.REFUSED);
+        assertThat(r.err()).contains("role storage", "operator's context");
+    }
+
+    @Test
     void certificatesAreListedAndRenewedWithThePassphrase() throws Exception {
         assertThat(asked("certificates").out()).contains("node/l1", "ENDS SOON");
         Path identity = cluster.resolve("operator/identity");
