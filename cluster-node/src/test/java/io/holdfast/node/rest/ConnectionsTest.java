@@ -7,6 +7,7 @@ import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer.ChannelRole;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.HttpServerCodec;
@@ -94,6 +95,32 @@ class ConnectionsTest {
     }
 
     @Test
+    void whatAnAgentSendsWithTheEndOfItsHandshakeIsNotRead() {
+        assertThat(isReadWithTheHandshake(pki.of(PeerIdentity.OPERATOR, "ada"))).isTrue();
+        assertThat(isReadWithTheHandshake(pki.of(PeerIdentity.AGENT, "evil"))).isFalse();
+    }
+
+    private boolean isReadWithTheHandshake(TlsMaterial peer) {
+        SSLEngine engine = peer.sslContext().createSSLEngine();
+        engine.setUseClientMode(true);
+        EmbeddedChannel client = new EmbeddedChannel(new SslHandler(engine));
+        EmbeddedChannel server = stranger(new Connections((_, _, _) -> {}));
+        var _ =
+                client.writeAndFlush(
+                        Unpooled.copiedBuffer("GET / HTTP/1.1\r\n\r\n", StandardCharsets.US_ASCII));
+        passAtOnce(client, server);
+        passAtOnce(server, client);
+        passAtOnce(client, server);
+        client.finishAndReleaseAll();
+        return server.releaseInbound();
+    }
+
+    private static void passAtOnce(EmbeddedChannel from, EmbeddedChannel to) {
+        to.writeInbound(Unpooled.wrappedBuffer(from.outboundMessages().toArray(ByteBuf[]::new)));
+        from.outboundMessages().clear();
+    }
+
+    @Test
     void aPeerHasSoManyConnectionsAndTakesNobodyElses() throws Exception {
         TlsMaterial ada = pki.of(PeerIdentity.OPERATOR, "ada");
         List<Socket> open = new ArrayList<>();
@@ -137,6 +164,7 @@ class ConnectionsTest {
     private EmbeddedChannel stranger(Connections connections) {
         SSLEngine engine = node.sslContext().createSSLEngine();
         engine.setUseClientMode(false);
+        engine.setNeedClientAuth(true);
         EmbeddedChannel channel = new EmbeddedChannel(new SslHandler(engine));
         channel.pipeline()
                 .addLast(
