@@ -150,7 +150,10 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                             storage.next(),
                             null));
         } else if (e instanceof JobFailed) {
-            call.onError(Errors.refused(String.valueOf(e.getMessage()), ""));
+            call.onError(
+                    Errors.refused(
+                            String.valueOf(e.getMessage()),
+                            "Nothing of the sample is kept. Check that backup: holdfast verify --help"));
         } else {
             call.onError(Errors.fromHandler(e));
         }
