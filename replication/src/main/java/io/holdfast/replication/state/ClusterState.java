@@ -213,7 +213,7 @@ public final class ClusterState {
                 : pieces.stream().filter(new Awaited(this)::includes).toList();
     }
 
-    /** Tells of a client and a time, in epoch microseconds, whether its agents were revoked since. Reads all revocations once. */
+    /** Tells of a client and a time, in epoch microseconds, whether its agents were revoked since. Cheap. */
     public BiPredicate<UUID, Long> revokedSince() {
         return new Awaited(this).revokedSince();
     }
