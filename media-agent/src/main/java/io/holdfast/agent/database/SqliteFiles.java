@@ -12,6 +12,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * Looks at the files of a database before {@code sqlite3} does. They may come from a restore of a thief's folder, and are root's
@@ -33,8 +35,10 @@ final class SqliteFiles {
      * @throws JobFailed when it, or one of its logs, leads elsewhere
      */
     static void requireOwn(Path database) throws IOException {
-        Path real = database.resolveSibling("").toRealPath().resolve(database.getFileName());
-        if (!real.equals(database.normalize())) {
+        Path folder = database.resolveSibling("");
+        Path real = folder.toRealPath().resolve(database.getFileName());
+        if (Stream.iterate(folder, Objects::nonNull, Path::getParent)
+                .anyMatch(Files::isSymbolicLink)) {
             throw new JobFailed(
                     database
                             + " leads through a symlink to "

@@ -102,10 +102,11 @@ class StreamsIT extends DatabaseServers {
     void noFileOfAnSqliteDatabaseLeadsToAnother() throws Exception {
         client.sh(
                 "mkdir his; sqlite3 hers 'CREATE TABLE t (x)'; cp hers his/a; cp hers his/b;"
-                        + " ln -s .. his/up; ln -s ../hers his/link; ln -s ../hers his/a-wal");
+                        + " ln -s .. his/up; ln -s ../hers his/link; ln -s ../hers his/a-wal;"
+                        + " mkdir his/below; ln -s below his/down");
         String his = "sqlite://" + client.dir + "/his/";
         Backup backup = client.backup(his + "b").complete();
-        for (String name : new String[] {"up/hers", "link", "a"}) {
+        for (String name : new String[] {"up/hers", "link", "a", "down/../b"}) {
             assertThat(failed(client.backup(his + name).run())).contains("symlink");
             assertThat(failed(client.restore(backup, his + name, Client::overwrite)))
                     .contains("symlink");
