@@ -4,12 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.agent.DurableFile;
 import io.holdfast.agent.join.Token;
+import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.standard.Letters;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * Knows the databases of MariaDB into which a stranger's dump was loaded, so that this client's own dumps of them count as a
@@ -29,17 +31,35 @@ record Guests(Path home, MariaDb server, String database) {
             WHERE LOCATE('holdfast_guest_', definer) = 1\
             """;
 
+    private static final String VIEWS_OF_INVOKERS =
+            "SELECT HEX(table_name) FROM information_schema.views WHERE table_schema = DATABASE() AND security_type <> 'DEFINER'";
+
     /** Two files of settings may reach one server, and a server may take no notice of case: the mark of any counts. */
     boolean isMarked(JobMonitor monitor) throws IOException {
-        if (Files.isDirectory(folder())) {
-            try (DirectoryStream<Path> marks =
-                    Files.newDirectoryStream(folder(), anyCase() + "*")) {
-                if (marks.iterator().hasNext()) {
-                    return true;
-                }
-            }
+        // The database first: one that a restore makes meanwhile has its file by then.
+        if (!server.sql(monitor, database, CODE_OF_GUESTS).equals("0")) {
+            return true;
         }
-        return !server.sql(monitor, database, CODE_OF_GUESTS).equals("0");
+        if (!Files.isDirectory(folder())) {
+            return false;
+        }
+        try (DirectoryStream<Path> marks = Files.newDirectoryStream(folder(), anyCase() + "*")) {
+            return marks.iterator().hasNext();
+        }
+    }
+
+    /**
+     * For a guest that is locked out. Such a view would run its functions as root when any tool asks the server for its columns.
+     * {@link MariaDbScript} has changed those of an honest dump.
+     */
+    void requireNoViewsOfInvokers(JobMonitor monitor) throws IOException {
+        List<String> views = server.names(monitor, database, VIEWS_OF_INVOKERS);
+        if (!views.isEmpty()) {
+            throw new JobFailed(
+                    "Nothing was restored: this dump makes views, in words that no dump program uses, that run with the rights of whoever looks at them: "
+                            + MariaDbCaveats.some(views)
+                            + ". Restore it as files, and read it");
+        }
     }
 
     /** Before the database is made. The mark of a restore that fails goes when its database has. */

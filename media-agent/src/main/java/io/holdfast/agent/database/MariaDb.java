@@ -148,15 +148,24 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
                                 : "localhost");
     }
 
-    /** Makes a user who may use one database alone, and answers the server as that user reaches it. */
-    MariaDb asGuest(String name, String database, JobMonitor monitor) throws IOException {
-        MariaDb as = new MariaDb(server, isMySql, name, Restoring.password());
+    /** The server as a user reaches it who is yet to be {@linkplain #admit admitted}. */
+    MariaDb as(String user) {
+        return new MariaDb(server, isMySql, user, Restoring.password());
+    }
+
+    /** Makes a user who has some rights in one database, and no others. */
+    void admit(MariaDb user, String rights, String database, JobMonitor monitor)
+            throws IOException {
         sql(
                 monitor,
                 "",
-                "CREATE USER %s IDENTIFIED BY '%s'; GRANT ALL ON %s.* TO %s"
-                        .formatted(as.account(), as.password(), inGrant(database), as.account()));
-        return as;
+                "CREATE USER %s IDENTIFIED BY '%s'; GRANT %s ON %s.* TO %s"
+                        .formatted(
+                                user.account(),
+                                user.password(),
+                                rights,
+                                inGrant(database),
+                                user.account()));
     }
 
     /** A name in a statement. */

@@ -56,10 +56,11 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         return dump -> {
             try {
                 MariaDb server = server(input);
-                if (new Guests(home, server, database).isMarked(dump.monitor())) {
+                boolean marked = new Guests(home, server, database).isMarked(dump.monitor());
+                if (marked) {
                     dump.note(Stored.GUEST, "true");
                 }
-                dump(server, database, dump);
+                dump(server, database, marked, dump);
             } catch (JobFailed e) {
                 throw withNextStep(e);
             }
@@ -107,7 +108,8 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         return identifier.location();
     }
 
-    private static void dump(MariaDb server, String database, Dump dump) throws IOException {
+    private static void dump(MariaDb server, String database, boolean marked, Dump dump)
+            throws IOException {
         JobMonitor monitor = dump.monitor();
         dump.note("name", database);
         dump.note("collation", server.sql(monitor, database, "SELECT @@collation_database"));
@@ -121,9 +123,18 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                             + " has no transactions");
         }
         String position;
-        try (InputStream in =
-                new BufferedInputStream(
-                        statements(server, database, !unsafe.isEmpty(), logs.isPresent(), dump))) {
+        try (MariaDbReaders readers =
+                        marked
+                                ? MariaDbReaders.confined(server, database, dump)
+                                : MariaDbReaders.own(server, monitor);
+                InputStream in =
+                        new BufferedInputStream(
+                                statements(
+                                        readers,
+                                        database,
+                                        !unsafe.isEmpty(),
+                                        logs.isPresent(),
+                                        dump))) {
             in.mark(HEAD_BYTES);
             position = logs.isEmpty() ? "" : logs.get().position(in.readNBytes(HEAD_BYTES));
             in.reset();
@@ -140,12 +151,16 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     }
 
     private static InputStream statements(
-            MariaDb server, String database, boolean locks, boolean hasLogs, Dump dump)
+            MariaDbReaders readers, String database, boolean locks, boolean hasLogs, Dump dump)
             throws IOException {
-        if (MariaDbTable.mayBeInexact(server, database, dump.monitor())) {
+        MariaDb server = readers.ofTables();
+        // Alone, the dump program needs rights on the whole server, and may lock all of it while a
+        // stranger's view sleeps.
+        boolean confined = !server.guest().isEmpty();
+        if (confined || MariaDbTable.mayBeInexact(server, database, dump.monitor())) {
             List<MariaDbTable> tables = MariaDbTable.of(server, database, dump.monitor());
-            if (tables.stream().anyMatch(MariaDbTable::isInexact)) {
-                return MariaDbRows.open(server, database, tables, locks, dump);
+            if (confined || tables.stream().anyMatch(MariaDbTable::isInexact)) {
+                return MariaDbRows.open(readers, database, tables, locks, dump);
             }
         }
         return dump.open(
@@ -178,6 +193,12 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         }
         if (exists) {
             MariaDbSwap.requireNoKeysInto(server, database, monitor);
+            if (MariaDbSwap.hasCode(server, database, monitor) && guests.isMarked(monitor)) {
+                throw new JobFailed(
+                        ("Database %s stays as it is: it may hold another client's code, which a replacement would run with an"
+                                        + " administrator's rights. Restore under another name, or give it up first: DROP DATABASE %s")
+                                .formatted(database, quoted(database)));
+            }
         }
         Stored base = Logs.base(stored, until);
         if (base.foreign() && until.isPresent()) {
@@ -227,10 +248,11 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                             "This dump leaves an XA transaction prepared, as no dump program does. That is rolled back, and"
                                     + " nothing was restored. Restore it as files, and read it");
                 }
+                guests.requireNoViewsOfInvokers(monitor);
                 String more = caveats.disabledEvents();
                 restoring.done();
                 return told
-                        + ". It counts as another client's, so its views and routines run as "
+                        + ". It counts as another client's, so its views, and what they call, run as "
                         + guest.account()
                         + ", who has no other right"
                         + more;
@@ -265,7 +287,8 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
 
     private static MariaDb guest(MariaDb server, String database, Restoring restoring)
             throws IOException {
-        MariaDb guest = server.asGuest(restoring.name("guest"), database, restoring.lasting());
+        MariaDb guest = server.as(restoring.name("guest"));
+        server.admit(guest, "ALL", database, restoring.lasting());
         restoring.unlessDone(
                 "User " + guest.account(),
                 lasting -> server.sql(lasting, "", "DROP USER IF EXISTS " + guest.account()));

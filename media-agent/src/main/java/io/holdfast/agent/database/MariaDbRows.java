@@ -21,6 +21,7 @@ import java.util.stream.Collectors;
 
 /**
  * The dump of a database that has values which the dump program would change: FLOATs, or text in an old character set.
+ * Also that of a stranger's database, which {@link MariaDbReaders} read.
  * That program writes only the definitions here.
  *
  * <p>One session of the client program reads the rows of all tables, of one moment, and this stream makes
@@ -74,8 +75,13 @@ final class MariaDbRows extends Blocks {
      * @param locks whether writers must wait, because a table has no transactions
      */
     static InputStream open(
-            MariaDb server, String database, List<MariaDbTable> tables, boolean locks, Dump dump)
+            MariaDbReaders readers,
+            String database,
+            List<MariaDbTable> tables,
+            boolean locks,
+            Dump dump)
             throws IOException {
+        MariaDb server = readers.ofTables();
         JobMonitor monitor = dump.monitor();
         MariaDbRows rows =
                 new MariaDbRows(
@@ -86,21 +92,24 @@ final class MariaDbRows extends Blocks {
         try {
             rows.out.append(rows.position());
             // After the moment of the rows, so that no sequence is behind them.
-            Program definer = server.dumper().and("--no-data", "--skip-lock-tables");
             rows.out.append(
-                    chars(
-                            definer.and("--routines", "--skip-triggers", "--", database)
-                                    .bytes(monitor, "")));
+                    definitions(
+                            readers.ofRoutines(),
+                            database,
+                            monitor,
+                            "--no-create-info",
+                            "--routines",
+                            "--skip-triggers"));
+            rows.out.append(definitions(server, database, monitor, "--skip-triggers"));
             rows.last =
                     "SET autocommit = 1;\n"
-                            + chars(
-                                    definer.and(
-                                                    "--no-create-info",
-                                                    "--triggers",
-                                                    "--events",
-                                                    "--",
-                                                    database)
-                                            .bytes(monitor, ""));
+                            + definitions(
+                                    server,
+                                    database,
+                                    monitor,
+                                    "--no-create-info",
+                                    "--triggers",
+                                    "--events");
             if (!MariaDbTable.of(server, database, monitor).equals(tables)) {
                 throw new JobFailed(
                         "The tables of "
@@ -115,7 +124,17 @@ final class MariaDbRows extends Blocks {
         if (tables.stream().anyMatch(MariaDbTable::hasHistory)) {
             rows.out.append("SET system_versioning_insert_history = 1;\n");
         }
+        if (tables.isEmpty()) {
+            rows.out.append(rows.last);
+        }
         return rows;
+    }
+
+    private static String definitions(
+            MariaDb server, String database, JobMonitor monitor, String... which)
+            throws IOException {
+        Program dumper = server.dumper().and("--no-data", "--skip-lock-tables").and(which);
+        return chars(dumper.and("--", database).bytes(monitor, ""));
     }
 
     private static String script(List<MariaDbTable> tables, boolean locks) {
@@ -123,7 +142,7 @@ final class MariaDbRows extends Blocks {
         script.append(
                 "/*M!100100 SET max_statement_time = 0 */; /*!50708 SET max_execution_time = 0 */;\n");
         script.append(
-                locks
+                locks && !tables.isEmpty()
                         ? tables.stream()
                                 .map(one -> MariaDb.quoted(one.name()) + " READ")
                                 .collect(Collectors.joining(", ", "LOCK TABLES ", ";\n"))

@@ -21,6 +21,8 @@ public final class MariaDbScript implements Lines.Filter {
     private static final Pattern ALTER = Pattern.compile("^ALTER DATABASE " + NAME + " ");
     private static final Pattern DEFINER =
             Pattern.compile("DEFINER=" + NAME + "(?:@" + NAME + ")?");
+    private static final Pattern INVOKER =
+            Pattern.compile("^(/\\*!50013 DEFINER=CURRENT_USER SQL SECURITY )INVOKER");
     private static final Pattern TRIGGER_BODY = Pattern.compile("(?i)\\bEACH\\s+ROW\\b");
 
     private final Pattern qualifier;
@@ -41,7 +43,7 @@ public final class MariaDbScript implements Lines.Filter {
      * Filters a dump.
      *
      * @param database of which it was made
-     * @param keepsDefiners else views and routines get the rights of who loads them
+     * @param keepsDefiners else views and routines get the rights of who loads them, views also where they had their invoker's
      */
     public static InputStream of(InputStream dump, String database, boolean keepsDefiners) {
         return new Lines(dump, new MariaDbScript(database, keepsDefiners));
@@ -80,6 +82,7 @@ public final class MariaDbScript implements Lines.Filter {
         String result = ALTER.matcher(line).replaceFirst("ALTER DATABASE ");
         if (!keepsDefiners && (line.startsWith("/*!5") || line.startsWith("CREATE DEFINER="))) {
             result = DEFINER.matcher(result).replaceFirst("DEFINER=CURRENT_USER");
+            result = INVOKER.matcher(result).replaceFirst("$1DEFINER");
         }
         if (inTriggerHead) {
             Matcher body = TRIGGER_BODY.matcher(result);

@@ -64,6 +64,11 @@ final class MariaDbSwap {
         }
     }
 
+    /** Whether a database has views, triggers, routines or events. Opens none of them. */
+    static boolean hasCode(MariaDb server, String database, JobMonitor monitor) throws IOException {
+        return !server.rows(monitor, database, CODE + " LIMIT 1").isEmpty();
+    }
+
     /**
      * Makes {@code target} what {@code fresh} is, ends the restore, and drops what is left of both.
      *

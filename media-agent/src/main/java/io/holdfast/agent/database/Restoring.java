@@ -8,6 +8,7 @@ import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;
+import java.util.UUID;
 
 /** One restore of a database, with what must be undone unless it reaches its end. Closing it undoes that, newest first. */
 final class Restoring implements AutoCloseable {
@@ -24,7 +25,7 @@ final class Restoring implements AutoCloseable {
 
     Restoring(Stored stored) {
         this.stored = stored;
-        this.lasting = new JobMonitor((_, who, what) -> stored.monitor().say(who, what));
+        this.lasting = lasting(stored.monitor());
     }
 
     /**
@@ -67,7 +68,17 @@ final class Restoring implements AutoCloseable {
 
     /** A name that only this job uses. */
     String name(String role) {
-        return "holdfast_" + role + "_" + stored.job().toString().substring(24);
+        return name(role, stored.job());
+    }
+
+    /** The same of any job; MySQL allows a user 32 letters. */
+    static String name(String role, UUID job) {
+        return "holdfast_" + role + "_" + job.toString().substring(24);
+    }
+
+    /** One that logs as {@code monitor} does, and that no cancel reaches. */
+    static JobMonitor lasting(JobMonitor monitor) {
+        return new JobMonitor((_, who, what) -> monitor.say(who, what));
     }
 
     /** A monitor that no cancel reaches: for what must not stop half-way. */

@@ -399,6 +399,92 @@ class MariaDbIT extends DatabaseServers {
                 .contains("only under a new name");
     }
 
+    /** MariaDB calls a view's function when the view is only looked at, in the session of who looks. */
+    @Test
+    void aThiefsCodeRunsInNoSessionOfTheAdministrator() throws Exception {
+        String code =
+                """
+                CREATE TABLE seen (who TEXT) ENGINE = MyISAM;
+                DELIMITER ;;
+                CREATE FUNCTION f() RETURNS INT DETERMINISTIC SQL SECURITY INVOKER
+                BEGIN INSERT INTO seen VALUES (CONCAT(USER(), ' as ', CURRENT_USER())); RETURN 1; END;;
+                DELIMITER ;
+                """;
+        String view = "VIEW v AS SELECT ROUND(1.5, f()) AS a;";
+        assertThat(
+                        failed(
+                                client.restore(
+                                        forged(code + "CREATE SQL SECURITY INVOKER " + view),
+                                        "mariadb://trap",
+                                        client::foreign)))
+                .contains("rights of whoever looks at them: v");
+        complete(
+                client.restore(forged(code + "CREATE " + view), "mariadb://trap", client::foreign));
+        // Only a table with transactions is free for the function while it is dumped.
+        maria("trap", "ALTER TABLE seen ENGINE = InnoDB; TRUNCATE seen; CREATE DATABASE beside");
+        Backup clean = client.backup("mariadb://beside").complete();
+
+        Backup again = client.backup("mariadb://trap").complete();
+        assertThat(
+                        failed(
+                                client.restore(
+                                        clean,
+                                        "mariadb://trap",
+                                        order -> Client.overwrite(order.setTrusted(true)))))
+                .contains("another client's code", "DROP DATABASE");
+
+        assertThat(maria("trap", "SELECT DISTINCT who FROM seen"))
+                .contains("holdfast_reader_")
+                .doesNotContain("root");
+        assertThat(maria("", "SELECT user FROM mysql.user")).doesNotContain("holdfast_r");
+        complete(client.restore(again, "mariadb://trap2", client::foreign));
+        assertThat(
+                        maria(
+                                "trap2",
+                                "SELECT a, (SELECT security_type FROM information_schema.views WHERE table_schema = DATABASE()) FROM v"))
+                .isEqualTo("1.5\tDEFINER");
+
+        // As a procedure of his might, when the application calls it.
+        maria("trap", "ALTER SQL SECURITY INVOKER " + view);
+        assertThat(failed(client.backup("mariadb://trap").run()))
+                .contains("INSERT command denied to user 'holdfast_reader_");
+        assertThat(maria("", "SELECT user FROM mysql.user")).doesNotContain("holdfast_r");
+    }
+
+    @Test
+    void aGuestsDatabaseIsBackedUpWholeAndWithoutALockOnTheServer() throws Exception {
+        maria(
+                "",
+                SHOP.replace("$DB", "sent")
+                        + "CREATE TABLE unsafe ENGINE = MyISAM SELECT 7 AS x; CREATE SQL SECURITY INVOKER VIEW anyone AS SELECT x FROM unsafe");
+        complete(
+                client.restore(
+                        client.backup("mariadb://sent").complete(),
+                        "mariadb://lodger",
+                        client::foreign));
+        String flushes = "SHOW GLOBAL STATUS LIKE 'Com_flush'";
+        String before = maria("", flushes);
+
+        Backup again = client.backup("mariadb://lodger").complete();
+
+        assertThat(maria("", flushes)).isEqualTo(before);
+        complete(client.restore(again, "mariadb://lodger2", client::foreign));
+        assertThat(whole("lodger2")).isEqualTo(whole("sent"));
+        assertThat(maria("lodger2", "SELECT x FROM anyone")).isEqualTo("7");
+
+        complete(
+                client.restore(
+                        forged("CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DO 1;"),
+                        "mariadb://bare",
+                        client::foreign));
+        complete(
+                client.restore(
+                        client.backup("mariadb://bare").complete(),
+                        "mariadb://bare2",
+                        client::foreign));
+        assertThat(maria("bare2", "SHOW EVENTS")).contains("DISABLED");
+    }
+
     @Test
     void aThiefsEventIsDisabledHoweverItIsWorded() throws Exception {
         Backup dump =
