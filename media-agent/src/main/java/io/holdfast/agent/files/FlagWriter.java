@@ -5,16 +5,14 @@ import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.LinkedBlockingQueue;
 
 /**
  * Gives restored files and folders the flags that {@code chattr} sets. Most flags are set at once; those that would
  * hinder the restore are set last. Thread-safe.
  */
 final class FlagWriter {
-    /** Files and folders that wait for their last flags. */
-    private static final int MAX_FLAGGED = 100_000;
+    /** Of a {@link Flagged} with what was found, but for its path. */
+    private static final int ENTRY_BYTES = 180;
 
     /** Immutable and append-only would hinder the restore itself, synchronous ones slow it down. */
     private static final int LAST_FLAGS = 0x10 | 0x20 | 0x8 | 0x10000;
@@ -24,20 +22,53 @@ final class FlagWriter {
 
     private final RestoreState state;
     private final JobMonitor monitor;
-    private final Queue<Flagged> flagged = new LinkedBlockingQueue<>(MAX_FLAGGED);
+    private final long mostLinked;
+    private final Waiting single = new Waiting();
 
-    /**
-     * What gets its last flags when nothing else is to be done with it. Many may wait, so it keeps nothing of the manifest.
-     *
-     * @param linked whether it may still get other names
-     */
-    private record Flagged(TreePath at, FileScanner.Stat found, int flags, boolean linked) {
+    /** These may still get other names, and so wait to the very end. */
+    private final Waiting linked = new Waiting();
+
+    /** What gets its last flags when nothing else is to be done with it. Many may wait, so it keeps nothing of the manifest. */
+    private record Flagged(TreePath at, FileScanner.Stat found, int flags) {
         byte[] path() {
             return at.bytes();
         }
     }
 
+    /** Counted in bytes, for each keeps the names of all folders above it. */
+    private static final class Waiting {
+        private List<Flagged> all = new ArrayList<>();
+        private long bytes;
+
+        synchronized void add(Flagged one) {
+            bytes +=
+                    ENTRY_BYTES
+                            + one.at()
+                                    .memoryBeside(
+                                            all.isEmpty() ? TreePath.TOP : all.getLast().at());
+            all.add(one);
+        }
+
+        synchronized long bytes() {
+            return bytes;
+        }
+
+        synchronized List<Flagged> take() {
+            List<Flagged> taken = all;
+            all = new ArrayList<>();
+            bytes = 0;
+            return taken;
+        }
+    }
+
+    /** Files with hard links may take a twelfth of the memory: some 80,000 in that of an agent. */
     FlagWriter(RestoreState state) {
+        this(state, Runtime.getRuntime().maxMemory() / 12);
+    }
+
+    /** @param mostLinked bytes of memory for files with hard links */
+    FlagWriter(RestoreState state, long mostLinked) {
+        this.mostLinked = mostLinked;
         this.state = state;
         this.monitor = state.monitor();
     }
@@ -54,15 +85,24 @@ final class FlagWriter {
 
     /** Keeps the flags that must wait for {@link #setLast}. */
     void setLater(TreePath at, ManifestEntry entry, FileScanner.Stat found) {
-        int flags = entry.attributes().flags();
-        if (hasLast(entry)
-                && !flagged.offer(new Flagged(at, found, flags, entry.hardlink() != 0))) {
+        if (!hasLast(entry)) {
+            return;
+        }
+        Flagged one = new Flagged(at, found, entry.attributes().flags());
+        if (entry.hardlink() == 0) {
+            single.add(one);
+        } else if (linked.bytes() < mostLinked) {
+            linked.add(one);
+        } else {
             monitor.warning(
                     at.bytes(),
-                    "flags not restored: "
-                            + MAX_FLAGGED
-                            + " others wait for theirs; restore it by its path");
+                    "flags not restored: this agent has no memory for more files with flags and hard links; restore it by its path");
         }
+    }
+
+    /** The memory that {@link #setLast} would free at any time. The caller keeps it small. */
+    long waitingKilobytes() {
+        return single.bytes() >> 10;
     }
 
     /**
@@ -71,12 +111,14 @@ final class FlagWriter {
      * @param last whether no file gets another name any more, which an immutable one cannot
      */
     void setLast(OpenFolders folders, boolean last) {
-        List<Flagged> later = new ArrayList<>();
-        for (Flagged one = flagged.poll(); one != null; one = flagged.poll()) {
-            if (!last && one.linked()) {
-                later.add(one);
-                continue;
-            }
+        set(single.take(), folders);
+        if (last) {
+            set(linked.take(), folders);
+        }
+    }
+
+    private void set(List<Flagged> flagged, OpenFolders folders) {
+        for (Flagged one : flagged) {
             try {
                 int folder = folders.open(TargetFolders.parent(one.path()));
                 byte[] name = TargetFolders.last(one.path());
@@ -97,7 +139,6 @@ final class FlagWriter {
                 monitor.warning(one.path(), "flags not restored: " + e.getMessage());
             }
         }
-        flagged.addAll(later);
     }
 
     /**

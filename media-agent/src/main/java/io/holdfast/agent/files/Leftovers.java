@@ -12,6 +12,9 @@ import java.util.regex.Pattern;
  * one has begun after this process.
  */
 final class Leftovers {
+    /** In one folder. A killed restore leaves a few; a thief's piece can have millions of such names. */
+    private static final int MOST_AT_ONCE = 10_000;
+
     private static final String BEFORE = ".holdfast-";
     private static final Pattern NAME =
             Pattern.compile(
@@ -48,10 +51,7 @@ final class Leftovers {
 
     /** @param deep whether folders are emptied; there is one in another at most */
     static void remove(int folder, byte[] path, Instant before, boolean deep) throws Posix.Failure {
-        for (byte[] name : Posix.list(folder, path)) {
-            if (!isOne(name)) {
-                continue;
-            }
+        for (byte[] name : Posix.some(folder, path, MOST_AT_ONCE, Leftovers::isOne)) {
             try {
                 FileScanner.Stat found = Posix.stat(folder, name);
                 if (found.uid() != Posix.user()

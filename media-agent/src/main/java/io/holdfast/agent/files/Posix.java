@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * The system calls that the JDK lacks, by {@code java.lang.foreign}: everything relative to an open
@@ -306,9 +307,41 @@ final class Posix {
      * @throws Failure also when they would take half of the memory
      */
     static List<byte[]> list(int folder, byte[] path) throws Failure {
-        seek(folder, 0, SEEK_SET, path);
         List<byte[]> names = new ArrayList<>();
-        long room = Runtime.getRuntime().maxMemory() / 2;
+        long[] room = {Runtime.getRuntime().maxMemory() / 2};
+        eachName(
+                folder,
+                path,
+                name -> names.add(name) && (room[0] -= Slices.NAME_BYTES + name.length) >= 0);
+        if (room[0] < 0) {
+            throw new Failure("take the names of all files in memory in", path, ENOMEM);
+        }
+        return names;
+    }
+
+    /** The first names that are wanted, of a folder that a thief may have filled. {@code wanted} must make no system call. */
+    static List<byte[]> some(int folder, byte[] path, int most, Predicate<byte[]> wanted)
+            throws Failure {
+        List<byte[]> names = new ArrayList<>();
+        eachName(
+                folder, path, name -> !wanted.test(name) || names.add(name) && names.size() < most);
+        return names;
+    }
+
+    /** Whether an open folder holds nothing. */
+    static boolean isEmpty(int folder, byte[] path) throws Failure {
+        return some(folder, path, 1, _ -> true).isEmpty();
+    }
+
+    /** How many names an open folder holds. */
+    static long count(int folder, byte[] path) throws Failure {
+        long[] names = {0};
+        eachName(folder, path, _ -> ++names[0] > 0);
+        return names[0];
+    }
+
+    private static void eachName(int folder, byte[] path, Predicate<byte[]> goesOn) throws Failure {
+        seek(folder, 0, SEEK_SET, path);
         Scratch memory = Scratch.begin();
         MemorySegment entries = memory.content();
         while (true) {
@@ -322,7 +355,7 @@ final class Posix {
                                             GETDENTS.invokeExact(
                                                     state, folder, entries, (long) DIRENT_BYTES));
             if (size == 0) {
-                return names;
+                return;
             }
             // struct dirent64: u64 inode, i64 offset, u16 length, u8 type, name, zero
             ByteBuffer read = memory.copyOf(entries, (int) size);
@@ -333,12 +366,8 @@ final class Posix {
                 }
                 byte[] name = new byte[end - at - 19];
                 read.get(at + 19, name);
-                room -= Slices.NAME_BYTES + name.length;
-                if (room < 0) {
-                    throw new Failure("take the names of all files in memory in", path, ENOMEM);
-                }
-                if (!isSelfOrParent(name)) {
-                    names.add(name);
+                if (!isSelfOrParent(name) && !goesOn.test(name)) {
+                    return;
                 }
             }
         }

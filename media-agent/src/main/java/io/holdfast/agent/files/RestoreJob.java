@@ -42,7 +42,7 @@ public final class RestoreJob {
     /** Twice as deep as a path can lead that Linux takes at once; only a made-up piece is deeper. */
     static final int MAX_DEPTH = 4096;
 
-    /** Folders and hard links after which what is complete gets finished, and is forgotten. */
+    /** Kilobytes of folders, hard links and flags, of which the first two take about one each, after which what is complete gets finished, and is forgotten. */
     static final int SETTLE_AFTER = 5_000;
 
     /**
@@ -230,6 +230,6 @@ public final class RestoreJob {
     private boolean isBlank(int target) throws IOException {
         return spec.overwrite() == Overwrite.REFUSE
                 ? route.isNew()
-                : Posix.list(target, spec.target()).isEmpty();
+                : Posix.isEmpty(target, spec.target());
     }
 }

@@ -44,6 +44,9 @@ public final class RestoredCheck {
 
     private static final int MOST_LATER_BYTES = 2 << 20;
 
+    /** Files with hard links that are remembered, in 50 bytes each. Any other is compared under each of its names. */
+    private static final int MOST_INODES = 500_000;
+
     private static final byte[] HERE = {};
 
     private final ClientKeys keys;
@@ -110,6 +113,10 @@ public final class RestoredCheck {
         }
     }
 
+    private boolean wasCompared(int inode) {
+        return inodes.size() < MOST_INODES ? !inodes.add(inode) : inodes.contains(inode);
+    }
+
     /** One comparison; paths are below the target. */
     private final class Tree {
         private final PieceReader piece;
@@ -146,10 +153,10 @@ public final class RestoredCheck {
             final byte[] path;
             final ManifestReader.EntryIterator children;
             final long heldAbove;
-            final int found;
+            final long found;
             long expected;
 
-            Open(byte[] path, ManifestReader.EntryIterator children, long heldAbove, int found) {
+            Open(byte[] path, ManifestReader.EntryIterator children, long heldAbove, long found) {
                 this.path = path;
                 this.children = children;
                 this.heldAbove = heldAbove;
@@ -196,7 +203,7 @@ public final class RestoredCheck {
                 return;
             }
             try {
-                int found = Posix.list(folders.open(path), path).size();
+                long found = Posix.count(folders.open(path), path);
                 open.push(new Open(path, piece.iterator(entry), heldAbove, found));
             } catch (Posix.Failure e) {
                 problem(path, "is not a folder");
@@ -232,7 +239,7 @@ public final class RestoredCheck {
                 problem(path, "leads elsewhere");
             }
             if (entry.type() != ManifestEntry.Type.FILE
-                    || entry.hardlink() != 0 && !inodes.add(entry.hardlink())) {
+                    || entry.hardlink() != 0 && wasCompared(entry.hardlink())) {
                 return;
             }
             if (stat.size() != entry.size()) {

@@ -15,6 +15,9 @@ import java.util.UUID;
  * is, since that needs room on the disk. For one thread.
  */
 public final class TreeRemoval {
+    /** Each level holds so many in memory, however many a thief has put into its folder. */
+    static final int NAMES_AT_ONCE = 2_000;
+
     /** Immutable and append-only. */
     private static final int HINDERS = 0x10 | 0x20;
 
@@ -84,9 +87,9 @@ public final class TreeRemoval {
     }
 
     private void empty() throws IOException {
-        for (List<byte[]> names = Posix.list(top, new byte[0]);
+        for (List<byte[]> names = next(top, new byte[0]);
                 !names.isEmpty();
-                names = Posix.list(top, new byte[0])) {
+                names = next(top, new byte[0])) {
             for (byte[] name : names) {
                 if (isFolder(top, name)) {
                     removeFolder(top, name, 1);
@@ -100,21 +103,33 @@ public final class TreeRemoval {
     private void removeFolder(int parent, byte[] name, int level) throws IOException {
         int folder = enter(parent, name);
         try {
-            for (byte[] below : Posix.list(folder, name)) {
-                if (!isFolder(folder, below)) {
-                    unlink(folder, below);
-                } else if (level < LEVELS) {
-                    removeFolder(folder, below, level + 1);
-                } else {
-                    Posix.close(enter(folder, below)); // an immutable one cannot be moved
-                    byte[] next = (mark + "-" + ++moved).getBytes(StandardCharsets.US_ASCII);
-                    Posix.moveNew(folder, below, top, next, true);
+            for (List<byte[]> names = next(folder, name);
+                    !names.isEmpty();
+                    names = next(folder, name)) {
+                for (byte[] below : names) {
+                    removeOrMoveUp(folder, below, level);
                 }
             }
         } finally {
             Posix.close(folder);
         }
         Posix.unlinkat(parent, name, true);
+    }
+
+    private void removeOrMoveUp(int folder, byte[] name, int level) throws IOException {
+        if (!isFolder(folder, name)) {
+            unlink(folder, name);
+        } else if (level < LEVELS) {
+            removeFolder(folder, name, level + 1);
+        } else {
+            Posix.close(enter(folder, name)); // an immutable one cannot be moved
+            byte[] next = (mark + "-" + ++moved).getBytes(StandardCharsets.US_ASCII);
+            Posix.moveNew(folder, name, top, next, true);
+        }
+    }
+
+    private static List<byte[]> next(int folder, byte[] path) throws Posix.Failure {
+        return Posix.some(folder, path, NAMES_AT_ONCE, _ -> true);
     }
 
     /** Opens a folder in which everything can be changed from now on. */

@@ -190,7 +190,8 @@ final class TreeWriter {
     }
 
     private void settleWhatIsMuch() throws IOException {
-        if (completeKilobytes + links.waiting() >= RestoreJob.SETTLE_AFTER) {
+        if (completeKilobytes + links.waiting() + flags.waitingKilobytes()
+                >= RestoreJob.SETTLE_AFTER) {
             completeKilobytes = 0;
             queue.hand();
             settle();

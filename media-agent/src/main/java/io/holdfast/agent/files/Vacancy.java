@@ -67,7 +67,7 @@ final class Vacancy {
                 && !path.equals("/")
                 && TargetRoute.direct(TargetFolders.utf8(above))
                         .equals(TargetRoute.direct(spec.target()))
-                && !Posix.list(target, spec.target()).isEmpty()) {
+                && !Posix.isEmpty(target, spec.target())) {
             throw new JobFailed(
                     "%s is a folder in this backup, and all that is in it would be put into %s; nothing was restored. Name %s as the target, or an empty folder"
                             .formatted(path, above, path));

@@ -60,6 +60,26 @@ class LargeTreesTest {
         }
     }
 
+    @Test
+    void aFolderIsCountedAndRemovedWithoutAllItsNamesInMemory() throws Exception {
+        Path inner = Files.createDirectory(source.resolve("inner"));
+        int many = TreeRemoval.NAMES_AT_ONCE + 7;
+        for (int i = 0; i < many; i++) {
+            Files.createFile(inner.resolve("f" + i));
+        }
+        byte[] path = PathBytes.of(inner);
+        int folder = Posix.openat(Posix.AT_FDCWD, path, Posix.O_DIRECTORY, 0);
+        try {
+            assertThat(Posix.count(folder, path)).isEqualTo(many);
+            assertThat(Posix.some(folder, path, 5, _ -> true)).hasSize(5);
+            assertThat(Posix.some(folder, path, 50, name -> name.length == 2)).hasSize(10);
+        } finally {
+            Posix.close(folder);
+        }
+        TreeRemoval.remove(source);
+        assertThat(source).doesNotExist();
+    }
+
     private Map<Path, String> restored(ChunkId piece) throws Exception {
         Path target = Files.createTempDirectory(dir, "target");
         assertThat(jobs.restore(piece, target, false).errors()).isZero();
