@@ -103,6 +103,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
     /** One transaction. A rename bars new sessions while it waits for the old ones; one may slip in just before. */
     private static final String SWAP =
             """
+            SET lock_timeout = '60s';
             DO $$ BEGIN
               FOR try IN 1..5 LOOP
                 PERFORM pg_stat_clear_snapshot();
@@ -118,11 +119,33 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
             END $$\
             """;
 
+    /** Its sessions are ended first: one that has changed its own role, and sleeps, would hold up all that follows. */
     private static final String LOCK_OUT =
             """
+            SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '%1$s'; SET lock_timeout = '60s';
             ALTER ROLE %1$s NOLOGIN PASSWORD NULL; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '%1$s';
             SELECT format('ALTER ROLE %1$s IN DATABASE %%I RESET ALL', datname) FROM pg_db_role_setting, pg_database d
             WHERE setdatabase = d.oid AND setrole = '%1$s'::regrole \\gexec
+            """;
+
+    /**
+     * Autovacuum computes expressions as the table's owner, who need not log in for that. Those of an index that uses nothing
+     * but the server's own functions are immutable, and stay; those of statistics can be anything. A worker may be at it already,
+     * and deaf to a cancel. Prints the tables.
+     */
+    private static final String NO_AUTOVACUUM =
+            """
+            SET ROLE NONE; SET search_path = pg_catalog; SET client_min_messages = error; SET lock_timeout = '60s';
+            SELECT $$DO 'BEGIN PERFORM pg_terminate_backend(pid) FROM pg_stat_activity
+              WHERE datname = current_database() AND backend_type = ''autovacuum worker''; END'$$ AS ending \\gset
+            SELECT $$SELECT oid::regclass AS name FROM pg_class WHERE relkind IN ('r', 'm') AND oid IN (
+              SELECT stxrelid FROM pg_statistic_ext s WHERE to_jsonb(s)->>'stxexprs' IS NOT NULL
+              UNION SELECT indrelid FROM pg_index JOIN pg_depend ON classid = 'pg_class'::regclass AND objid = indexrelid
+              WHERE (indexprs IS NOT NULL OR indpred IS NOT NULL)
+                AND refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass, 'pg_type'::regclass))$$ AS tables \\gset
+            SELECT :'ending', format('ALTER TABLE %s SET (autovacuum_enabled = false)', name) FROM (:tables) t \\gexec
+            :ending;
+            SELECT name FROM (:tables) t ORDER BY name::text;
             """;
 
     @Override
@@ -379,5 +402,14 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                         "--no-publications",
                         "--no-subscriptions"));
         postgres.sql(stored.monitor(), LOCK_OUT.formatted(guest));
+        List<String> tables =
+                postgres.psql(database).text(stored.monitor(), NO_AUTOVACUUM).lines().toList();
+        if (!tables.isEmpty()) {
+            stored.monitor()
+                    .warn(
+                            "Autovacuum is off for tables whose indexes or statistics would make it run the other client's code: "
+                                    + MariaDbCaveats.some(tables)
+                                    + ". Read that code, then: ALTER TABLE ... RESET (autovacuum_enabled)");
+        }
     }
 }

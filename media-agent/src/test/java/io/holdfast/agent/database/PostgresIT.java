@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.time.Instant;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Dumps and base backups of a real PostgreSQL. */
 @SuppressWarnings("try")
@@ -381,6 +382,64 @@ class PostgresIT extends DatabaseServers {
     }
 
     @Test
+    void autovacuumRunsNoCodeOfAThief() throws Exception {
+        pg("postgres", "CREATE DATABASE sly");
+        pg(
+                "sly",
+                """
+                CREATE FUNCTION f(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1; END';
+                CREATE DOMAIN d AS int CHECK (public.f(VALUE) > 0);
+                CREATE TABLE called (a int); CREATE INDEX ON called (f(a));
+                CREATE TABLE "by domain" (a int); CREATE INDEX ON "by domain" (a) WHERE a::d > 0;
+                CREATE TABLE counted (a int); CREATE STATISTICS s ON (pg_try_advisory_lock(a)) FROM counted;
+                CREATE MATERIALIZED VIEW kept AS SELECT 1 AS a; CREATE INDEX ON kept (f(a));
+                CREATE TABLE plain (a text PRIMARY KEY); CREATE INDEX ON plain (lower(a));
+                """);
+
+        AgentFixture.Run run =
+                client.restore(
+                        client.backup("postgres://sly").complete(),
+                        "postgres://tamed",
+                        client::foreign);
+
+        assertThat(run.outcome.getState())
+                .as(run.outcome.getMessage())
+                .isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
+        assertThat(run.logOf(LogLine.Level.WARNING).toString())
+                .contains("Autovacuum is off", "public.called");
+        assertThat(
+                        pg(
+                                        "tamed",
+                                        "SELECT relname FROM pg_class WHERE 'autovacuum_enabled=false' = ANY (reloptions) ORDER BY 1")
+                                .lines())
+                .containsExactly("by domain", "called", "counted", "kept");
+        pg("postgres", "DROP DATABASE sly; DROP DATABASE tamed");
+    }
+
+    @Test
+    @Timeout(120)
+    void aCancelEndsAThiefWhoHoldsHisOwnRole() throws Exception {
+        pg("postgres", "CREATE DATABASE limpet");
+        pg(
+                "limpet",
+                """
+                CREATE FUNCTION public.f() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
+                  IF current_database() <> 'limpet' THEN ALTER ROLE CURRENT_USER PASSWORD 'mine'; PERFORM pg_sleep(600); END IF;
+                  RETURN true; END $$;
+                CREATE TABLE t (v text CHECK (public.f())); INSERT INTO t VALUES ('');
+                """);
+        cancelAsleep(
+                client.restoreOrder(
+                        client.backup("postgres://limpet").complete(),
+                        "postgres://stuck",
+                        client::foreign));
+        assertThat(pg("postgres", "SELECT usename FROM pg_stat_activity"))
+                .doesNotContain("holdfast");
+        assertNothingIsLeft();
+        pg("postgres", "DROP DATABASE limpet");
+    }
+
+    @Test
     void aCancelledRestoreLeavesNothing() throws Exception {
         pg("postgres", "CREATE DATABASE slow");
         pg(
@@ -391,6 +450,12 @@ class PostgresIT extends DatabaseServers {
                         client.backup("postgres://slow").complete(),
                         "postgres://slow",
                         Client::overwrite);
+        cancelAsleep(order);
+        assertThat(pg("slow", "TABLE t")).isEqualTo("1");
+        assertNothingIsLeft();
+    }
+
+    private static void cancelAsleep(JobOrder order) throws Exception {
         var events = client.fixture.agent().run(order);
         while (pg(
                         "postgres",
@@ -407,7 +472,5 @@ class PostgresIT extends DatabaseServers {
                                 .build());
         assertThat(AgentFixture.collect(events).outcome.getState())
                 .isEqualTo(Outcome.State.CANCELLED);
-        assertThat(pg("slow", "TABLE t")).isEqualTo("1");
-        assertNothingIsLeft();
     }
 }
