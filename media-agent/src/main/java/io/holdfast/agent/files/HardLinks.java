@@ -4,6 +4,7 @@ import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.chunk.ManifestEntry;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Restores the files that have several names. The first name gets the content; the others wait here, and become links
@@ -14,6 +15,7 @@ final class HardLinks {
     private final JobMonitor monitor;
     private final int target;
     private final FirstNames firstNames;
+    private final Predicate<byte[]> noLinks;
     private final List<Link> links = new ArrayList<>();
     private boolean linksLost;
 
@@ -23,7 +25,9 @@ final class HardLinks {
         }
     }
 
-    HardLinks(RestoreState state, int target, FirstNames firstNames) {
+    /** @param noLinks where no symlink may stand, also not by a further name of one */
+    HardLinks(RestoreState state, int target, FirstNames firstNames, Predicate<byte[]> noLinks) {
+        this.noLinks = noLinks;
         this.state = state;
         this.monitor = state.monitor();
         this.target = target;
@@ -68,6 +72,12 @@ final class HardLinks {
                 byte[] first = firstName.bytes();
                 try {
                     int source = from.open(TargetFolders.parent(first));
+                    if (noLinks.test(link.path())
+                            && (Posix.stat(source, TargetFolders.last(first)).mode() & Posix.S_IFMT)
+                                    == Posix.S_IFLNK) {
+                        monitor.error(link.path(), "refused: " + Start.REDIRECTS);
+                        continue;
+                    }
                     int folder = folders.open(TargetFolders.parent(link.path()));
                     byte[] name = TargetFolders.last(link.path());
                     if (state.spec().overwrite().replaces()) {

@@ -130,6 +130,7 @@ public final class RestorePreview {
             throws IOException {
         Deque<Folder> waiting = new ArrayDeque<>();
         Predicate<byte[]> foldersOnly = Start.foldersOnly(piece, spec);
+        Predicate<byte[]> noLinks = Start.noLinks(piece, spec);
         long kilobytes = 0;
         waiting.push(top);
         while (!waiting.isEmpty()) {
@@ -150,6 +151,10 @@ public final class RestorePreview {
                     if (entry.type() != ManifestEntry.Type.DIRECTORY) {
                         if (wanted && foldersOnly.test(at.bytes())) {
                             monitor.error(at.bytes(), "would be refused: " + Start.DISPLACES);
+                        } else if (wanted
+                                && entry.type() == ManifestEntry.Type.SYMLINK
+                                && noLinks.test(at.bytes())) {
+                            monitor.error(at.bytes(), "would be refused: " + Start.REDIRECTS);
                         } else if (wanted) {
                             file(at, entry, folder.exists() ? there : null);
                         }

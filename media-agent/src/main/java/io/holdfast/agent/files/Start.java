@@ -21,6 +21,10 @@ record Start(ManifestEntry top, Include include) {
     /** Why something else is refused where {@link #foldersOnly} holds. */
     static final String DISPLACES = "it would stand in the place of the folder that it is in";
 
+    /** Why a link is refused where {@link #noLinks} holds. */
+    static final String REDIRECTS =
+            "a link in the place of a source, which no backup makes: its client may be stolen";
+
     /** @throws JobFailed when the piece does not have the place, or what is wanted lies elsewhere */
     static Start of(PieceReader piece, RestoreJob.Spec spec) throws IOException {
         ManifestEntry root = piece.root();
@@ -57,12 +61,7 @@ record Start(ManifestEntry top, Include include) {
     private static List<String> sources(PieceReader piece, RestoreJob.Spec spec) {
         CatalogRecord record = piece.header().record();
         String top = path(record, spec);
-        List<String> all =
-                record.optional()
-                        .getOrDefault(CatalogRecord.SOURCES, "")
-                        .lines()
-                        .map(Source::path)
-                        .toList();
+        List<String> all = allSources(record);
         if (all.stream().anyMatch(source -> ClientResource.isIn(top, source))) {
             return List.of();
         }
@@ -89,6 +88,31 @@ record Start(ManifestEntry top, Include include) {
         }
         byte[] source = PathText.readings(relative(root, target)).getFirst();
         return path -> Include.isAtOrBelow(source, path);
+    }
+
+    /**
+     * The same of each of several sources. One of those may be a file, so plain files are allowed there, too.
+     */
+    static Predicate<byte[]> noLinks(PieceReader piece, RestoreJob.Spec spec) {
+        if (!spec.foreign()) {
+            return _ -> false;
+        }
+        String target = TargetRoute.direct(spec.target());
+        List<byte[]> sources =
+                allSources(piece.header().record()).stream()
+                        .map(source -> TargetRoute.direct(TargetFolders.utf8(source)))
+                        .filter(source -> ClientResource.isIn(source, target))
+                        .map(source -> PathText.readings(relative(source, target)).getFirst())
+                        .toList();
+        return path -> sources.stream().anyMatch(source -> Include.isAtOrBelow(source, path));
+    }
+
+    private static List<String> allSources(CatalogRecord record) {
+        return record.optional()
+                .getOrDefault(CatalogRecord.SOURCES, "")
+                .lines()
+                .map(Source::path)
+                .toList();
     }
 
     private static String relative(String path, String above) {

@@ -38,6 +38,7 @@ final class TreeWriter {
     private final FirstNames firstNames = new FirstNames();
 
     private final Predicate<byte[]> foldersOnly;
+    private final Predicate<byte[]> noLinks;
 
     /** Whether the target itself stays as it is. */
     private final boolean keepsTop;
@@ -99,7 +100,8 @@ final class TreeWriter {
         this.queue =
                 new WriteQueue(
                         state, () -> new ContentWriter(state, storage, target, attributes, flags));
-        this.links = new HardLinks(state, target, firstNames);
+        this.noLinks = Start.noLinks(piece, spec);
+        this.links = new HardLinks(state, target, firstNames, noLinks);
         this.keepsFolders =
                 spec.overwrite() == Overwrite.NEVER || spec.overwrite() == Overwrite.OLDER;
         this.keepsTop =
@@ -226,6 +228,10 @@ final class TreeWriter {
                     }
                 } else if (wanted && foldersOnly.test(name)) {
                     monitor.error(name, "refused: " + Start.DISPLACES);
+                } else if (wanted
+                        && entry.type() == ManifestEntry.Type.SYMLINK
+                        && noLinks.test(name)) {
+                    monitor.error(name, "refused: " + Start.REDIRECTS);
                 } else if (wanted) {
                     other(at, entry);
                     settleWhatIsMuch(); // one folder may hold millions of names of one file

@@ -132,6 +132,34 @@ class StolenPieceTest {
     }
 
     @Test
+    void norOfOneOfSeveralSources() throws Exception {
+        Path srv = Files.createDirectory(dir.resolve("srv"));
+        Files.createDirectory(srv.resolve("a"));
+        Files.writeString(srv.resolve("file"), "a source may be one");
+        Files.createSymbolicLink(srv.resolve("logs"), root);
+        Files.createSymbolicLink(srv.resolve("a/link"), root);
+        Files.createDirectory(srv.resolve("zz"));
+        Files.createLink(srv.resolve("zz/twin"), srv.resolve("a/link"));
+        JobOrder.Builder order = fixture.backupOrder(srv, "full");
+        order.getBackupBuilder()
+                .getFieldsBuilder()
+                .putOptional(
+                        CatalogRecord.SOURCES,
+                        "%1$s/a\n%1$s/file\n%1$s/logs\n%1$s/zz/twin".formatted(srv));
+        backup = order.setTicket(fixture.ticket(order, fixture.storageTls)).build();
+        made = fixture.run(backup).outcome;
+        TreeRemoval.remove(srv);
+
+        Outcome done = restore(srv, how -> how.setElsewhere(true));
+
+        assertThat(done.getState()).isEqualTo(Outcome.State.FAILED);
+        assertThat(srv.resolve("file")).isRegularFile();
+        assertThat(srv.resolve("a/link")).isSymbolicLink();
+        assertThat(srv.resolve("logs")).doesNotExist();
+        assertThat(srv.resolve("zz")).isEmptyDirectory();
+    }
+
+    @Test
     void aFileThatHasBecomeAFolderIsNotEmptiedIntoItsParent() throws IOException {
         Outcome done = restore(root.resolve("etc"), order -> order.setFrom("etc/motd"));
 
