@@ -40,7 +40,13 @@ class ReturnIT {
             String both = cluster.local(90);
             String onlyThere = cluster.local(91);
             String same = cluster.local(92);
-            holdfast.addClient("lap", cluster.source, "--address", cluster.local(23) + ":3456");
+            holdfast.addClient(
+                    "lap",
+                    cluster.source,
+                    "--address",
+                    cluster.local(23) + ":3456",
+                    "--dr-address",
+                    cluster.dr(23) + ":3456");
             holdfast.addReplication(both, cluster.dr(90));
             holdfast.addReplication(same, cluster.dr(92));
             TreeDigest before = TreeDigest.of(cluster.source);
@@ -70,11 +76,8 @@ class ReturnIT {
                             holdfast::preflight, p -> p.verdict() == PreflightView.Verdict.ALLOWED);
             assertThat(preflight.replication()).isEqualTo("SYNC");
             assertThat(preflight.replicationSince()).isNotNull();
-            assertThat(preflight.goOn()).containsExactly(SmallCluster.CLIENT);
-            assertThat(preflight.unmapped())
-                    .singleElement()
-                    .asString()
-                    .contains("client 'lap'", "no DR address");
+            assertThat(preflight.goOn()).containsExactly(SmallCluster.CLIENT, "lap");
+            assertThat(preflight.unmapped()).isEmpty();
             holdfast.failover();
             LossLedgerView ledger = holdfast.lossLedger();
             assertThat(ledger.complete()).isFalse();
@@ -122,10 +125,12 @@ class ReturnIT {
             assertThat(returned.needsSignature()).isTrue();
             theLeaderSignsNoRevocationAway(cluster);
             assertThat(returned.settings())
-                    .filteredOn(one -> !one.type().equals("revocation"))
+                    // A revocation has a random name.
                     .extracting(
-                            ReconcileView.Setting::resource, ReconcileView.Setting::classification)
+                            one -> one.type().equals("revocation") ? one.type() : one.resource(),
+                            ReconcileView.Setting::classification)
                     .containsExactlyInAnyOrder(
+                            tuple("revocation", "ADDITIVE"),
                             tuple(both, "CONFLICT"),
                             tuple(onlyThere, "ADDITIVE"),
                             tuple(same, "IDENTICAL"));
