@@ -61,7 +61,7 @@ final class FlagWriter {
         }
     }
 
-    /** Files with hard links may take a twelfth of the memory: some 80,000 in that of an agent. */
+    /** Files with hard links may take a twelfth of the memory. */
     FlagWriter(RestoreState state) {
         this(state, Runtime.getRuntime().maxMemory() / 12);
     }

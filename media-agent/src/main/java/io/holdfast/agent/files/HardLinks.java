@@ -4,7 +4,6 @@ import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.chunk.ManifestEntry;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
 
 /**
  * Restores the files that have several names. The first name gets the content; the others wait here, and become links
@@ -15,7 +14,7 @@ final class HardLinks {
     private final JobMonitor monitor;
     private final int target;
     private final FirstNames firstNames;
-    private final Predicate<byte[]> noLinks;
+    private final SourcePlaces places;
     private final List<Link> links = new ArrayList<>();
     private boolean linksLost;
 
@@ -25,9 +24,8 @@ final class HardLinks {
         }
     }
 
-    /** @param noLinks where no symlink may stand, also not by a further name of one */
-    HardLinks(RestoreState state, int target, FirstNames firstNames, Predicate<byte[]> noLinks) {
-        this.noLinks = noLinks;
+    HardLinks(RestoreState state, int target, FirstNames firstNames, SourcePlaces places) {
+        this.places = places;
         this.state = state;
         this.monitor = state.monitor();
         this.target = target;
@@ -72,10 +70,10 @@ final class HardLinks {
                 byte[] first = firstName.bytes();
                 try {
                     int source = from.open(TargetFolders.parent(first));
-                    if (noLinks.test(link.path())
+                    if (places.barsLink(link.path())
                             && (Posix.stat(source, TargetFolders.last(first)).mode() & Posix.S_IFMT)
                                     == Posix.S_IFLNK) {
-                        monitor.error(link.path(), "refused: " + Start.REDIRECTS);
+                        monitor.error(link.path(), "refused: " + SourcePlaces.REDIRECTS);
                         continue;
                     }
                     int folder = folders.open(TargetFolders.parent(link.path()));

@@ -11,7 +11,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Locale;
-import java.util.function.Predicate;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -129,8 +129,7 @@ public final class RestorePreview {
     private void tree(PieceReader piece, Folder top, Include include, OpenFolders there)
             throws IOException {
         Deque<Folder> waiting = new ArrayDeque<>();
-        Predicate<byte[]> foldersOnly = Start.foldersOnly(piece, spec);
-        Predicate<byte[]> noLinks = Start.noLinks(piece, spec);
+        SourcePlaces places = SourcePlaces.of(piece.header().record(), spec);
         long kilobytes = 0;
         waiting.push(top);
         while (!waiting.isEmpty()) {
@@ -149,12 +148,9 @@ public final class RestorePreview {
                     TreePath at = folder.at().child(entry.name());
                     boolean wanted = include.wants(at.bytes());
                     if (entry.type() != ManifestEntry.Type.DIRECTORY) {
-                        if (wanted && foldersOnly.test(at.bytes())) {
-                            monitor.error(at.bytes(), "would be refused: " + Start.DISPLACES);
-                        } else if (wanted
-                                && entry.type() == ManifestEntry.Type.SYMLINK
-                                && noLinks.test(at.bytes())) {
-                            monitor.error(at.bytes(), "would be refused: " + Start.REDIRECTS);
+                        Optional<String> refusal = places.refusal(at.bytes(), entry);
+                        if (wanted && refusal.isPresent()) {
+                            monitor.error(at.bytes(), "would be refused: " + refusal.get());
                         } else if (wanted) {
                             file(at, entry, folder.exists() ? there : null);
                         }

@@ -10,7 +10,6 @@ import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
 
 /**
  * Where a restore begins in a piece, and what is wanted from there on.
@@ -18,13 +17,6 @@ import java.util.function.Predicate;
  * @param top stands for the target
  */
 record Start(ManifestEntry top, Include include) {
-    /** Why something else is refused where {@link #foldersOnly} holds. */
-    static final String DISPLACES = "it would stand in the place of the folder that it is in";
-
-    /** Why a link is refused where {@link #noLinks} holds. */
-    static final String REDIRECTS =
-            "a link in the place of a source, which no backup makes: its client may be stolen";
-
     /** @throws JobFailed when the piece does not have the place, or what is wanted lies elsewhere */
     static Start of(PieceReader piece, RestoreJob.Spec spec) throws IOException {
         ManifestEntry root = piece.root();
@@ -76,38 +68,8 @@ record Start(ManifestEntry top, Include include) {
         return normal(record.root() + "/" + spec.from());
     }
 
-    /**
-     * The paths in the target at which a thief's piece may have nothing but folders: its own source, and those above it. A link
-     * there would choose what the next backup reads.
-     */
-    static Predicate<byte[]> foldersOnly(PieceReader piece, RestoreJob.Spec spec) {
-        String target = TargetRoute.direct(spec.target());
-        String root = TargetRoute.direct(TargetFolders.utf8(piece.header().record().root()));
-        if (!spec.foreign() || !ClientResource.isIn(root, target)) {
-            return _ -> false;
-        }
-        byte[] source = PathText.readings(relative(root, target)).getFirst();
-        return path -> Include.isAtOrBelow(source, path);
-    }
-
-    /**
-     * The same of each of several sources. One of those may be a file, so plain files are allowed there, too.
-     */
-    static Predicate<byte[]> noLinks(PieceReader piece, RestoreJob.Spec spec) {
-        if (!spec.foreign()) {
-            return _ -> false;
-        }
-        String target = TargetRoute.direct(spec.target());
-        List<byte[]> sources =
-                allSources(piece.header().record()).stream()
-                        .map(source -> TargetRoute.direct(TargetFolders.utf8(source)))
-                        .filter(source -> ClientResource.isIn(source, target))
-                        .map(source -> PathText.readings(relative(source, target)).getFirst())
-                        .toList();
-        return path -> sources.stream().anyMatch(source -> Include.isAtOrBelow(source, path));
-    }
-
-    private static List<String> allSources(CatalogRecord record) {
+    /** None where it has one source alone. */
+    static List<String> allSources(CatalogRecord record) {
         return record.optional()
                 .getOrDefault(CatalogRecord.SOURCES, "")
                 .lines()
@@ -115,7 +77,7 @@ record Start(ManifestEntry top, Include include) {
                 .toList();
     }
 
-    private static String relative(String path, String above) {
+    static String relative(String path, String above) {
         return path.substring(above.length()).replaceFirst("^/", "");
     }
 

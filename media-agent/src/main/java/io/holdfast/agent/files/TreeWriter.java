@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Predicate;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,9 +36,7 @@ final class TreeWriter {
     private final TargetFolders folders;
     private final Include include;
     private final FirstNames firstNames = new FirstNames();
-
-    private final Predicate<byte[]> foldersOnly;
-    private final Predicate<byte[]> noLinks;
+    private final SourcePlaces places;
 
     /** Whether the target itself stays as it is. */
     private final boolean keepsTop;
@@ -100,8 +98,8 @@ final class TreeWriter {
         this.queue =
                 new WriteQueue(
                         state, () -> new ContentWriter(state, storage, target, attributes, flags));
-        this.noLinks = Start.noLinks(piece, spec);
-        this.links = new HardLinks(state, target, firstNames, noLinks);
+        this.places = SourcePlaces.of(piece.header().record(), spec);
+        this.links = new HardLinks(state, target, firstNames, places);
         this.keepsFolders =
                 spec.overwrite() == Overwrite.NEVER || spec.overwrite() == Overwrite.OLDER;
         this.keepsTop =
@@ -111,7 +109,6 @@ final class TreeWriter {
                                 || (include.isBounded() && spec.overwrite() != Overwrite.REFUSE));
         this.include = include;
         this.piece = piece;
-        this.foldersOnly = Start.foldersOnly(piece, spec);
         this.target = target;
         this.folders = new TargetFolders(target, state::temporaryName);
     }
@@ -226,13 +223,12 @@ final class TreeWriter {
                         below.add(made);
                         waiting += made.kilobytes();
                     }
-                } else if (wanted && foldersOnly.test(name)) {
-                    monitor.error(name, "refused: " + Start.DISPLACES);
-                } else if (wanted
-                        && entry.type() == ManifestEntry.Type.SYMLINK
-                        && noLinks.test(name)) {
-                    monitor.error(name, "refused: " + Start.REDIRECTS);
                 } else if (wanted) {
+                    Optional<String> refusal = places.refusal(name, entry);
+                    if (refusal.isPresent()) {
+                        monitor.error(name, "refused: " + refusal.get());
+                        continue;
+                    }
                     other(at, entry);
                     settleWhatIsMuch(); // one folder may hold millions of names of one file
                 }

@@ -6,10 +6,7 @@ import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.Arrays;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeSet;
 
 /**
  * What a target may hold when the order does not say what to overwrite. A whole tree needs an empty folder. Chosen
@@ -27,17 +24,12 @@ final class Vacancy {
     static void check(int target, RestoreJob.Spec spec, PieceReader piece, Start start)
             throws IOException {
         requireOwnPlace(target, spec, piece, start);
-        if (spec.overwrite() != Overwrite.REFUSE) {
-            return;
-        }
-        Set<byte[]> taken = new TreeSet<>(Arrays::compareUnsigned);
-        taken.addAll(Posix.list(target, spec.target()));
-        if (taken.isEmpty()) {
+        if (spec.overwrite() != Overwrite.REFUSE || Posix.isEmpty(target, spec.target())) {
             return;
         }
         Include include = start.include();
         if (start.top().type() != ManifestEntry.Type.DIRECTORY) {
-            requireFree(RestoreJob.nameOfSingle(piece), taken, spec);
+            requireFree(RestoreJob.nameOfSingle(piece), target, spec);
             return;
         }
         if (spec.from().isEmpty() && include.everything()) {
@@ -46,7 +38,7 @@ final class Vacancy {
         try {
             for (ManifestEntry entry : piece.entries(start.top())) {
                 if (include.wants(entry.name()) || include.leadsTo(entry.name())) {
-                    requireFree(entry.name(), taken, spec);
+                    requireFree(entry.name(), target, spec);
                 }
             }
         } catch (UncheckedIOException e) {
@@ -74,11 +66,18 @@ final class Vacancy {
         }
     }
 
-    private static void requireFree(byte[] name, Set<byte[]> taken, RestoreJob.Spec spec)
-            throws JobFailed {
-        if (taken.contains(name)) {
-            throw refused(spec, "has '" + PathBytes.text(name) + "' already");
+    /** Asks for each name: a thief's earlier restore may have left more of them than the heap holds. */
+    private static void requireFree(byte[] name, int target, RestoreJob.Spec spec)
+            throws IOException {
+        if (!PathBytes.isSafeName(name)) {
+            return; // it is refused when its turn comes
         }
+        try {
+            Posix.stat(target, name);
+        } catch (Posix.Failure _) {
+            return; // if the name cannot be made either, the restore says why
+        }
+        throw refused(spec, "has '" + PathBytes.text(name) + "' already");
     }
 
     private static JobFailed refused(RestoreJob.Spec spec, String why) {

@@ -154,7 +154,9 @@ class RestoreOutcomeTest {
                                 .setOverwrite(RestoreOrder.Overwrite.ALWAYS)
                                 .setDryRun(dry);
                 assertThat(outcome("", above, order).getState()).isEqualTo(Outcome.State.FAILED);
-                assertThat(log).anyMatch(line -> line.endsWith(Start.DISPLACES));
+                assertThat(log)
+                        .anyMatch(
+                                line -> line.endsWith("in the place of the folder that it is in"));
                 assertThatThrownBy(() -> outcome("", above.resolve("source"), order))
                         .hasMessageContaining("is a folder in this backup");
             }
