@@ -57,7 +57,7 @@ record Guests(Path home, MariaDb server, String database) {
         if (!views.isEmpty()) {
             throw new JobFailed(
                     "Nothing was restored: this dump makes views, in words that no dump program uses, that run with the rights of whoever looks at them: "
-                            + MariaDbCaveats.some(views)
+                            + Names.some(views)
                             + ". Restore it as files, and read it");
         }
     }

@@ -19,6 +19,10 @@ import java.util.List;
  * @param password of that user
  */
 record MariaDb(Server server, boolean isMySql, String guest, String password) {
+    /** The databases that every server has. */
+    static final List<String> OF_THE_SERVER =
+            List.of("mysql", "sys", "information_schema", "performance_schema");
+
     private Program program(String name) {
         // A my.cnf might say 'force', and so go on after an error.
         Program program =
@@ -95,10 +99,17 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
         return rows(monitor, database, query).stream().map(List::getFirst).toList();
     }
 
-    /** Whether there is a database of just that name. */
-    boolean has(JobMonitor monitor, String database) throws IOException {
+    /** All but its own. */
+    List<String> databases(JobMonitor monitor) throws IOException {
         return names(monitor, "", "SELECT HEX(schema_name) FROM information_schema.schemata")
-                .contains(database);
+                .stream()
+                .filter(name -> !OF_THE_SERVER.contains(name))
+                .toList();
+    }
+
+    /** Whether one of these has just that name. */
+    boolean has(JobMonitor monitor, String database) throws IOException {
+        return databases(monitor).contains(database);
     }
 
     /** Lets a guest in no more, and ends its sessions: a dump can give it a password that its writer knows. */

@@ -10,8 +10,6 @@ import java.util.regex.Pattern;
 
 /** Tells people where a restored database differs from what they expect. */
 record MariaDbCaveats(MariaDb server, String database, JobMonitor monitor) {
-    private static final int NAMES_IN_A_LINE = 10;
-
     private static final String EVENTS =
             "SELECT HEX(event_name) FROM information_schema.events WHERE event_schema = DATABASE() ORDER BY event_name";
 
@@ -31,7 +29,7 @@ record MariaDbCaveats(MariaDb server, String database, JobMonitor monitor) {
         return events.isEmpty()
                 ? ""
                 : ". Its events are disabled: %s. Read each before you start it with ALTER EVENT ... ENABLE"
-                        .formatted(some(events));
+                        .formatted(Names.some(events));
     }
 
     /** Warns of code that still names the database of which this one is a copy. Answers that for an outcome, or nothing. */
@@ -48,20 +46,8 @@ record MariaDbCaveats(MariaDb server, String database, JobMonitor monitor) {
                                 "<hex>", HexFormat.of().formatHex(qualifier.getBytes(UTF_8)))));
     }
 
-    /** The log gets all names, in several lines if they are many. */
     private String warn(String sentence, List<String> names) {
-        for (int i = 0; i < names.size(); i += NAMES_IN_A_LINE) {
-            monitor.warn(
-                    sentence.formatted(
-                            some(names.subList(i, Math.min(i + NAMES_IN_A_LINE, names.size())))));
-        }
-        return names.isEmpty() ? "" : ". " + sentence.formatted(some(names));
-    }
-
-    /** The first names, and how many follow. */
-    static String some(List<String> names) {
-        int more = names.size() - NAMES_IN_A_LINE;
-        return String.join(", ", names.stream().limit(NAMES_IN_A_LINE).toList())
-                + (more > 0 ? " and " + more + " more" : "");
+        Names.warn(monitor, sentence, names);
+        return names.isEmpty() ? "" : ". " + sentence.formatted(Names.some(names));
     }
 }

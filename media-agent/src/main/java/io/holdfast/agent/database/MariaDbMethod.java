@@ -29,8 +29,6 @@ import java.util.Optional;
 record MariaDbMethod(String name, String version, Path home) implements StreamMethod {
     private static final String DUMP = "dump.sql";
     private static final String DATABASE = "[\\p{L}\\p{N}_$][\\p{L}\\p{N}_$ .-]{0,63}";
-    private static final List<String> OF_THE_SERVER =
-            List.of("mysql", "sys", "information_schema", "performance_schema");
     private static final int HEAD_BYTES = 1 << 14;
 
     private static final String WITHOUT_TRANSACTIONS =
@@ -46,7 +44,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(List.of(), Server.CHOOSING)
+        return StreamMethod.restoring(List.of(Neighbours.SHARED), Server.CHOOSING)
                 .and(List.of(), List.of(Logs.UNTIL));
     }
 
@@ -79,7 +77,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     @Override
     public Loading load(Identifier output) {
         String database = database(output);
-        if (OF_THE_SERVER.contains(Letters.lower(database))) {
+        if (MariaDb.OF_THE_SERVER.contains(Letters.lower(database))) {
             throw Errors.refused(
                     "Refused output " + output + ": that database is the server's own",
                     "Restore it under another name, and copy what you need");
@@ -87,7 +85,9 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         Optional<Instant> until = Logs.until(output);
         return stored -> {
             Guests guests = new Guests(home, server(output), database);
-            String done = load(guests, until, stored);
+            Neighbours neighbours =
+                    Neighbours.of(output, () -> guests.server().databases(stored.monitor()));
+            String done = load(guests, neighbours, until, stored);
             if (stored.trusted() && !stored.dryRun()) {
                 guests.unmark();
             }
@@ -178,7 +178,8 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                         .and("--", database));
     }
 
-    private static String load(Guests guests, Optional<Instant> until, Stored stored)
+    private static String load(
+            Guests guests, Neighbours neighbours, Optional<Instant> until, Stored stored)
             throws IOException {
         MariaDb server = guests.server();
         String database = guests.database();
@@ -191,14 +192,9 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                     "This backup counts as another client's: it can be restored only under a new name, and without --until,"
                             + " because logs can write to any database. Nothing was restored");
         }
+        neighbours.requireNone(stored, database);
         if (exists) {
-            MariaDbSwap.requireNoKeysInto(server, database, monitor);
-            if (MariaDbSwap.hasCode(server, database, monitor) && guests.isMarked(monitor)) {
-                throw new JobFailed(
-                        ("Database %s stays as it is: it may hold another client's code, which a replacement would run with an"
-                                        + " administrator's rights. Restore under another name, or give it up first: DROP DATABASE %s")
-                                .formatted(database, quoted(database)));
-            }
+            MariaDbSwap.requireReplaceable(guests, monitor);
         }
         Stored base = Logs.base(stored, until);
         if (base.foreign() && until.isPresent()) {
@@ -225,6 +221,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                 guests.mark(restoring);
             }
             create(server, fresh, collation, restoring);
+            neighbours.requireNone(stored, fresh);
             InputStream script =
                     MariaDbScript.of(
                             MariaDbEvents.inDump(
@@ -255,7 +252,8 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                         + ". It counts as another client's, so its views, and what they call, run as "
                         + guest.account()
                         + ", who has no other right"
-                        + more;
+                        + more
+                        + Neighbours.ADVICE;
             }
             server.client(fresh).run(monitor, script);
             if (until.isPresent()) {
@@ -268,7 +266,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                 create(server, database, collation, restoring);
             }
             new MariaDbSwap(server, restoring)
-                    .replace(database, fresh, renamed ? Change.DISABLE : Change.WAKE, monitor);
+                    .replace(guests, fresh, renamed ? Change.DISABLE : Change.WAKE, monitor);
             return told + more;
         }
     }

@@ -27,7 +27,7 @@ record MariaDbReaders(MariaDb ofTables, MariaDb ofRoutines, Restoring.Step end, 
         Restoring.Step drop = monitor -> server.sql(monitor, "", "DROP USER IF EXISTS " + both);
         MariaDbReaders readers = new MariaDbReaders(tables, routines, drop, dump.monitor());
         try {
-            drop.run(dump.monitor()); // an agent that was killed may have left them
+            drop.run(dump.monitor()); // left by this very job, if its agent was killed
             server.admit(
                     tables,
                     "SELECT, SHOW VIEW, TRIGGER, EVENT, LOCK TABLES, EXECUTE",

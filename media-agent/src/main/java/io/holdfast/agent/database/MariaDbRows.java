@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 /**
  * The dump of a database that has values which the dump program would change: FLOATs, or text in an old character set.
  * Also that of a stranger's database, which {@link MariaDbReaders} read.
- * That program writes only the definitions here.
+ * The dump program writes only the definitions here.
  *
  * <p>One session of the client program reads the rows of all tables, of one moment, and this stream makes
  * statements of what it prints. No row is held in memory. For one thread.

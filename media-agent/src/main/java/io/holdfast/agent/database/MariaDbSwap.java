@@ -52,30 +52,38 @@ final class MariaDbSwap {
         this.lasting = restoring.lasting();
     }
 
-    /** Refuses a database to whose tables another one has foreign keys: these would follow the old tables. */
-    static void requireNoKeysInto(MariaDb server, String target, JobMonitor monitor)
-            throws IOException {
+    /**
+     * Refuses a database to whose tables another one has foreign keys, for these would follow the old tables, and one that may
+     * hold a stranger's code. Opens no view.
+     */
+    static void requireReplaceable(Guests guests, JobMonitor monitor) throws IOException {
+        MariaDb server = guests.server();
+        String target = guests.database();
         List<String> keys = server.names(monitor, target, KEYS_OF_OTHERS);
         if (!keys.isEmpty()) {
             throw new JobFailed(
                     ("Database %s stays as it is: replacing it would break foreign keys of other databases: %s."
                                     + " Restore under another name; or drop these keys, restore, and add them again")
-                            .formatted(target, MariaDbCaveats.some(keys)));
+                            .formatted(target, Names.some(keys)));
+        }
+        if (!server.rows(monitor, target, CODE + " LIMIT 1").isEmpty()
+                && guests.isMarked(monitor)) {
+            throw new JobFailed(
+                    ("Database %s stays as it is: it may hold another client's code, which a replacement would run with an"
+                                    + " administrator's rights. Restore under another name, or give it up first: DROP DATABASE %s")
+                            .formatted(target, quoted(target)));
         }
     }
 
-    /** Whether a database has views, triggers, routines or events. Opens none of them. */
-    static boolean hasCode(MariaDb server, String database, JobMonitor monitor) throws IOException {
-        return !server.rows(monitor, database, CODE + " LIMIT 1").isEmpty();
-    }
-
     /**
-     * Makes {@code target} what {@code fresh} is, ends the restore, and drops what is left of both.
+     * Makes the database of {@code guests} what {@code fresh} is, ends the restore, and drops what is left of both.
      *
      * @param events what becomes of those that are parked in {@code fresh}
      */
-    void replace(String target, String fresh, MariaDbEvents.Change events, JobMonitor monitor)
+    void replace(Guests guests, String fresh, MariaDbEvents.Change events, JobMonitor monitor)
             throws IOException {
+        String target = guests.database();
+        requireReplaceable(guests, monitor); // again: the load may have taken hours
         byte[] newCode =
                 MariaDbEvents.inDump(new ByteArrayInputStream(code(fresh, monitor)), events)
                         .readAllBytes();
@@ -92,7 +100,6 @@ final class MariaDbSwap {
         List<String> newTables = tables(fresh, "<> 'VIEW'");
         List<List<String>> defaults = defaultsOfSequences(fresh);
         String oldCollation = collation(target);
-        requireNoKeysInto(server, target, monitor); // again: the load may have taken hours
         dropCode(fresh);
         monitor.checkCancelled();
 

@@ -160,7 +160,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(List.of(), Server.CHOOSING)
+        return StreamMethod.restoring(List.of(Neighbours.SHARED), Server.CHOOSING)
                 .and(List.of(), List.of(Logs.UNTIL));
     }
 
@@ -180,7 +180,12 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                             + ": PostgreSQL keeps logs of a whole server, not of one database",
                     "Choose a backup with --at. For any moment, back up the source pgbase://main");
         }
-        return stored -> load(new Postgres(Server.of(home, name(), output)), database, stored);
+        return stored -> {
+            Postgres postgres = new Postgres(Server.of(home, name(), output));
+            Neighbours neighbours =
+                    Neighbours.of(output, () -> postgres.databases(stored.monitor()));
+            return load(postgres, database, neighbours, stored);
+        };
     }
 
     private static String database(Identifier identifier) {
@@ -237,7 +242,8 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                 .equals("0");
     }
 
-    private static String load(Postgres postgres, String database, Stored stored)
+    private static String load(
+            Postgres postgres, String database, Neighbours neighbours, Stored stored)
             throws IOException {
         JobMonitor monitor = stored.monitor();
         String what = "Database " + database;
@@ -249,6 +255,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                                 "SELECT 1 FROM pg_database WHERE datname = " + text(database))
                         .isEmpty();
         Restoring.requireFree(stored, exists, what);
+        neighbours.requireNone(stored, database);
         if (stored.dryRun()) {
             return Restoring.told(stored, exists, what)
                     + (exists ? ", and its sessions ended" : "");
@@ -267,6 +274,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                     "CREATE DATABASE %s TEMPLATE template0 %s; REVOKE ALL ON DATABASE %s FROM PUBLIC"
                             .formatted(fresh, locale, fresh));
             if (foreign) {
+                neighbours.requireNone(stored, database, fresh);
                 fillAsGuest(postgres, fresh, guest, stored, restoring);
             } else {
                 fill(postgres, fresh, stored);
@@ -291,6 +299,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                             ? ". It counts as another client's, so all in it belongs to role "
                                     + guest
                                     + ", which has no other right"
+                                    + Neighbours.ADVICE
                             : "");
         }
     }
@@ -402,14 +411,10 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                         "--no-publications",
                         "--no-subscriptions"));
         postgres.sql(stored.monitor(), LOCK_OUT.formatted(guest));
-        List<String> tables =
-                postgres.psql(database).text(stored.monitor(), NO_AUTOVACUUM).lines().toList();
-        if (!tables.isEmpty()) {
-            stored.monitor()
-                    .warn(
-                            "Autovacuum is off for tables whose indexes or statistics would make it run the other client's code: "
-                                    + MariaDbCaveats.some(tables)
-                                    + ". Read that code, then: ALTER TABLE ... RESET (autovacuum_enabled)");
-        }
+        Names.warn(
+                stored.monitor(),
+                "Autovacuum is off for tables whose indexes or statistics would make it run the other client's code: %s."
+                        + " Read that code, then: ALTER TABLE ... RESET (autovacuum_enabled)",
+                postgres.psql(database).text(stored.monitor(), NO_AUTOVACUUM).lines().toList());
     }
 }

@@ -180,6 +180,11 @@ public final class Stored {
         return order.getTrusted();
     }
 
+    /** Whether the record has a database of the target's server as a source of the client that has made the dump, and restores it. */
+    public boolean isOwnSource(String database) {
+        return !order.hasGrant() && order.getOwnSourceList().contains(database);
+    }
+
     /** Whether nothing may be changed. */
     public boolean dryRun() {
         return order.getDryRun();

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.ServerSocket;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Timeout;
@@ -118,6 +119,52 @@ abstract class DatabaseServers {
         if (hasMariaDb) {
             assertThat(maria("", "SHOW DATABASES")).doesNotContain("holdfast");
         }
+    }
+
+    /**
+     * Makes the databases {@code arrived} and {@code vouched}.
+     *
+     * @param all that the server has, with one named {@code next door}
+     */
+    static void requireNeighboursAreSpared(Backup backup, String method, List<String> all)
+            throws IOException {
+        String target = method + "://arrived";
+        List<String> own = all.stream().filter(name -> !name.equals("next door")).toList();
+        for (boolean dryRun : List.of(true, false)) {
+            assertThat(
+                            Client.failed(
+                                    client.alone(
+                                            backup,
+                                            target,
+                                            order ->
+                                                    order.setElsewhere(true)
+                                                            .addAllOwnSource(own)
+                                                            .setDryRun(dryRun))))
+                    .contains("other databases (next door)", "?shared", "?trusted");
+        }
+        assertThat(
+                        Client.failed(
+                                client.alone(
+                                        backup,
+                                        target,
+                                        order -> client.foreign(order.addAllOwnSource(all)))))
+                .as("another client's databases may have the same names")
+                .contains("other databases");
+        assertNothingIsLeft();
+
+        assertThat(
+                        client.alone(
+                                        backup,
+                                        target,
+                                        order -> order.setElsewhere(true).addAllOwnSource(all))
+                                .outcome
+                                .getMessage())
+                .contains("is restored", "keep other clients' databases off it");
+        Client.complete(
+                client.alone(
+                        backup,
+                        method + "://vouched",
+                        order -> order.setElsewhere(true).setTrusted(true)));
     }
 
     static final String SHOP =

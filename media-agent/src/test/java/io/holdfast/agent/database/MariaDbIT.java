@@ -342,6 +342,19 @@ class MariaDbIT extends DatabaseServers {
     }
 
     @Test
+    void aStrangersDumpGetsNoServerWithNeighboursUnasked() throws Exception {
+        maria("", "CREATE DATABASE `next door`");
+
+        requireNeighboursAreSpared(
+                forged("CREATE TABLE t (x INT);"),
+                "mariadb",
+                maria("", "SHOW DATABASES")
+                        .lines()
+                        .filter(name -> !MariaDb.OF_THE_SERVER.contains(name))
+                        .toList());
+    }
+
+    @Test
     void aThiefsMariaDbDumpIsNotWashedByALaterBackup() throws Exception {
         maria("", "CREATE DATABASE clean; CREATE TABLE clean.t (x INT)");
         Backup clean = client.backup("mariadb://clean").complete();

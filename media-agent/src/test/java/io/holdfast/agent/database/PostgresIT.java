@@ -186,6 +186,25 @@ class PostgresIT extends DatabaseServers {
                 "ALTER DATABASE loaded IS_TEMPLATE false; DROP DATABASE loaded; DROP DATABASE pest; DROP DATABASE neighbour");
     }
 
+    @Test
+    void aStrangersDumpGetsNoServerWithNeighboursUnasked() throws Exception {
+        pg("postgres", "CREATE DATABASE sent; CREATE DATABASE \"next door\" IS_TEMPLATE true");
+        Backup backup = client.backup("postgres://sent").complete();
+
+        requireNeighboursAreSpared(
+                backup,
+                "postgres",
+                pg(
+                                "postgres",
+                                "SELECT datname FROM pg_database WHERE oid > 10000 AND datname !~ '^(postgres|template.)$'")
+                        .lines()
+                        .toList());
+
+        pg(
+                "postgres",
+                "ALTER DATABASE \"next door\" IS_TEMPLATE false; DROP DATABASE \"next door\"; DROP DATABASE sent; DROP DATABASE arrived; DROP DATABASE vouched");
+    }
+
     private static String settingsOf(String database) throws IOException {
         return pg(
                 database,
