@@ -86,6 +86,14 @@ public interface ChunkStore extends AutoCloseable {
     /** True when the store holds this id durably; pins nothing. */
     boolean holds(ChunkId id) throws IOException;
 
+    /**
+     * The same of a PIECE frame. A store on a disk answers from its index: a thief names a guess at another's chunk as his piece,
+     * and must not learn from the time of a read that it is there.
+     */
+    default boolean holdsPiece(ChunkId id) throws IOException {
+        return pieces().stream().anyMatch(piece -> piece.id().equals(id)) && holds(id);
+    }
+
     /** The end of what is durable. */
     LogPosition durableEnd();
 

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors;
 import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import com.google.protobuf.WireFormat;
 import io.holdfast.chunk.proto.v2.Entry;
@@ -43,6 +44,12 @@ public final class ManifestReader {
         Opener.Opened open(Reference node) throws IOException;
     }
 
+    /** Says whether there is memory to go on. Any thread asks it. */
+    public interface Room {
+        /** @param bytes that are about to be taken, at most @throws IOException to end the reading */
+        void require(long bytes) throws IOException;
+    }
+
     /**
      * What the objects of one node may take in memory, in bytes. A writer makes 8,000 entries, or 8,000 numbers of
      * chunks, at most; but two bytes can stand for an entry, and one for a number.
@@ -60,11 +67,26 @@ public final class ManifestReader {
 
     private static final Parser<Node> PARSER = DiscardUnknownFieldsParser.wrap(Node.parser());
 
-    private final NodeSource source;
+    /** A made-up node can take so many times what is reckoned for it: by short texts, or by lists that grow as they are parsed. */
+    private static final int WORST_CASE = 3;
 
-    /** A reader from {@code source}. */
+    /** Nodes that are reckoned at more bytes are parsed one at a time in a process, so that two do not count on the same room. */
+    private static final long LARGE_BYTES = 1 << 19;
+
+    private static final Object LARGE = new Object();
+
+    private final NodeSource source;
+    private final Room room;
+
+    /** A reader from {@code source}, for who keeps little of what he reads. */
     public ManifestReader(NodeSource source) {
+        this(source, _ -> {});
+    }
+
+    /** One that asks {@code room} before each node that it parses, and each entry of a walk. */
+    public ManifestReader(NodeSource source, Room room) {
         this.source = source;
+        this.room = room;
     }
 
     /** A node that was read and checked: its body, and what the numbers in it mean. */
@@ -172,18 +194,22 @@ public final class ManifestReader {
         if (opened.kind() != FrameKind.NODE) {
             throw corrupt(id, "it is a " + opened.kind());
         }
-        Node node;
         long memory;
         try {
             memory = memory(CodedInputStream.newInstance(opened.plain()), Node.getDescriptor());
-            if (memory > MAX_MEMORY) {
-                throw corrupt(id, "what it lists would take " + memory + " bytes of memory");
-            }
-            node = PARSER.parseFrom(opened.plain());
-        } catch (StoreException.Corrupt e) {
-            throw e;
         } catch (IOException e) {
             throw corrupt(id, e.getMessage());
+        }
+        if (memory > MAX_MEMORY) {
+            throw corrupt(id, "what it lists would take " + memory + " bytes of memory");
+        }
+        Node node;
+        if (opened.plain().length + memory > LARGE_BYTES) {
+            synchronized (LARGE) {
+                node = parse(id, opened.plain(), memory);
+            }
+        } else {
+            node = parse(id, opened.plain(), memory);
         }
         if (node.getVersion() != ManifestWriter.VERSION) {
             throw corrupt(
@@ -206,6 +232,15 @@ public final class ManifestReader {
             }
             return new Read(id, node, children, opened.plain().length + memory);
         } catch (StoreException.Corrupt e) {
+            throw corrupt(id, e.getMessage());
+        }
+    }
+
+    private Node parse(Reference id, byte[] plain, long memory) throws IOException {
+        room.require(2L * plain.length + WORST_CASE * memory);
+        try {
+            return PARSER.parseFrom(plain);
+        } catch (InvalidProtocolBufferException e) {
             throw corrupt(id, e.getMessage());
         }
     }
@@ -435,7 +470,9 @@ public final class ManifestReader {
                 throw new NoSuchElementException();
             }
             try {
-                ManifestEntry entry = entry(leaf, entries.next());
+                Entry next = entries.next();
+                room.require((long) MESSAGE_BYTES * next.getXattrsCount());
+                ManifestEntry entry = entry(leaf, next);
                 if (previous != null && Arrays.compareUnsigned(previous, entry.name()) >= 0) {
                     throw corrupt(leaf.id(), "entries are not sorted: " + entry);
                 }

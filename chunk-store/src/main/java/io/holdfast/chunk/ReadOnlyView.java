@@ -117,6 +117,11 @@ public final class ReadOnlyView implements ChunkStore {
     }
 
     @Override
+    public boolean holdsPiece(ChunkId id) throws IOException {
+        return store.holdsPiece(id);
+    }
+
+    @Override
     public LogPosition durableEnd() {
         return end;
     }

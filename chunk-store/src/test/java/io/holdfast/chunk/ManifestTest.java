@@ -117,6 +117,26 @@ class ManifestTest {
         assertThat(file.content()).containsExactly(nodes.chunk(1));
     }
 
+    /** A lack of memory is no damage: a restore would go on past that. */
+    @Test
+    void aReaderAsksForRoomBeforeEachNodeAndEntry() throws Exception {
+        Reference folder =
+                new ManifestWriter(nodes).directory(List.of(Samples.file("f", List.of(), 0)));
+        IOException full = new IOException("full");
+        int[] left = {1};
+        ManifestReader reader =
+                new ManifestReader(
+                        nodes,
+                        _ -> {
+                            if (left[0]-- <= 0) {
+                                throw full;
+                            }
+                        });
+
+        assertThatThrownBy(reader.iterator(folder)::next).cause().isSameAs(full);
+        assertThatThrownBy(() -> reader.iterator(folder)).isSameAs(full);
+    }
+
     /** A reader holds all levels of an index at once. */
     @Test
     void theIndexNodesOfAFolderShareTheMemoryOfOne() throws Exception {

@@ -479,6 +479,12 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     @Override
+    public boolean holdsPiece(ChunkId id) {
+        int number = index.held(id);
+        return number >= 0 && index.kind(number) == FrameKind.PIECE;
+    }
+
+    @Override
     public LogPosition durableEnd() {
         return writer.durableEnd();
     }

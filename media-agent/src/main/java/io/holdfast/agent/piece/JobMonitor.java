@@ -146,8 +146,9 @@ public final class JobMonitor {
         blocks.add(count);
     }
 
-    /** Ends a restore that has written more than {@link #allow} lets it. */
+    /** Ends a restore that has written more than {@link #allow} lets it, or that leaves the agent no {@link Headroom}. */
     public void checkBytes() throws JobFailed {
+        Headroom.HEAP.require(0);
         if (bytesRead.sum() + BLOCK_BYTES * blocks.sum() > mostBytes) {
             throw tooMuch(mostBytes + " bytes");
         }

@@ -38,7 +38,8 @@ final class NodesAhead {
     private final Map<ChunkId, Opener.Opened> ahead = new HashMap<>();
     private final SequencedMap<ChunkId, Opener.Opened> used = new LinkedHashMap<>(16, 0.75f, true);
     private final ManifestReader fetched =
-            new ManifestReader(node -> Objects.requireNonNull(ahead.get(node.id())));
+            new ManifestReader(
+                    node -> Objects.requireNonNull(ahead.get(node.id())), Headroom.HEAP::require);
     private int bytes;
 
     NodesAhead(FrameSource storage, Opener opener) {

@@ -41,7 +41,7 @@ public final class PieceReader implements AutoCloseable {
         this.root = root;
         this.ahead = new NodesAhead(storage, opener);
         this.header = header;
-        this.manifest = new ManifestReader(this::node);
+        this.manifest = new ManifestReader(this::node, Headroom.HEAP::require);
     }
 
     /**
@@ -189,6 +189,7 @@ public final class PieceReader implements AutoCloseable {
 
     private synchronized Opener.Opened node(Reference id) throws IOException {
         checkCancelled.run();
+        Headroom.HEAP.require(2L * Frame.MAX_PLAIN_BYTES);
         Opener.Opened fetched = ahead.take(id);
         return fetched != null ? fetched : opener.open(id, one(storage, id.id()));
     }

@@ -44,8 +44,6 @@ import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientView;
-import io.holdfast.chunk.Frame;
-import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Pooling;
 import io.holdfast.chunk.StoreException;
@@ -658,14 +656,11 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         PeerIdentity.currentIn(
                 Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE), "a piece by its id");
         ChunkId id = Wire.chunkId(request.getHeader());
-        if (!store.holds(id)) {
+        if (!store.holdsPiece(id)) {
             throw new StoreException.Missing("No data piece " + id + " was committed here");
         }
         LogPosition end = store.durableEnd();
         byte[] frame = store.read(id);
-        if (Frame.parse(frame, 0, frame.length).kind() != FrameKind.PIECE) {
-            throw new StoreException.Missing("Frame " + id + " is no data piece");
-        }
         return PieceReply.newBuilder()
                 .setFrame(UnsafeByteOperations.unsafeWrap(frame))
                 .setStoreIncarnation(Wire.bytes(store.incarnation()))
