@@ -223,6 +223,30 @@ class RestoreJobTest {
         assertThat(target.resolve("000000")).exists();
     }
 
+    /** No bound of its own counts the folders on the way to a path. */
+    @Test
+    void whatNoBoundCountsEndsTheJobBeforeTheHeapIsFull() throws Exception {
+        int depth = (int) (Runtime.getRuntime().maxMemory() >> 20) + 1;
+        ChunkId piece;
+        try (Sealer sealer = new Sealer(jobs.keys)) {
+            ManifestWriter writer =
+                    new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
+            Reference below = writer.directory(List.of());
+            for (int i = 0; i < depth; i++) {
+                below =
+                        writer.directory(
+                                List.of(
+                                        ManifestEntry.directory(
+                                                new byte[] {'a'}, hugeOwner(), below)));
+            }
+            piece = commit(sealer, below);
+        }
+
+        assertThatThrownBy(
+                        () -> jobs.restore(piece, target, "a" + "/a".repeat(depth - 1), List.of()))
+                .hasMessageContaining("more memory than the agent can spare");
+    }
+
     /** A user's name of a megabyte, which compresses to nothing. */
     private static FileAttributes hugeOwner() {
         String user = "u".repeat(1 << 20);
