@@ -34,6 +34,13 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
     private static final int WAL_HEADER = 32;
     private static final String PATIENCE = ".timeout 60000\n";
 
+    /**
+     * Comes first, and prints one line. SQLite reads its tables of statistics with the schema, and a forged one can have a column
+     * that is computed, by SQLite's own functions, into any number of bytes.
+     */
+    private static final String WARY =
+            "PRAGMA trusted_schema = OFF; PRAGMA hard_heap_limit = " + (256 << 20) + ";\n";
+
     @Override
     public String name() {
         return "sqlite";
@@ -118,6 +125,8 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         JobMonitor monitor = dump.monitor();
         String file = place.file().toString();
         try (Running reader = place.sqlite().and("-safe", file).start(monitor)) {
+            reader.tell(WARY);
+            var _ = reader.line();
             reader.tell(PATIENCE + "BEGIN; SELECT count(*) FROM sqlite_master;\n");
             var _ = reader.line();
             reader.tell("PRAGMA journal_mode;\n");
@@ -180,7 +189,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                 }
             }
             Program opened = place.sqlite().and("-safe", fresh);
-            opened.text(monitor, "PRAGMA trusted_schema = OFF; PRAGMA wal_checkpoint(TRUNCATE);\n");
+            opened.text(monitor, WARY + "PRAGMA wal_checkpoint(TRUNCATE);\n");
             if (stored.foreign()) {
                 monitor.say(
                         file,
@@ -193,7 +202,9 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                 place.sqlite()
                         .and(file)
                         .in(folder)
-                        .text(monitor, PATIENCE + ".restore " + restoring.name("new") + "\n");
+                        .text(
+                                monitor,
+                                WARY + PATIENCE + ".restore " + restoring.name("new") + "\n");
             } else {
                 String mode =
                         stored.note("mode")
@@ -217,8 +228,10 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         try {
             said =
                     opened.text(
-                            monitor,
-                            "PRAGMA trusted_schema = OFF; PRAGMA ignore_check_constraints = ON; PRAGMA quick_check(1);\n");
+                                    monitor,
+                                    WARY
+                                            + "PRAGMA ignore_check_constraints = ON; PRAGMA quick_check(1);\n")
+                            .replaceFirst("^\\d+\n", "");
         } catch (JobFailed e) {
             said = String.valueOf(e.getMessage());
         }

@@ -98,6 +98,29 @@ class StreamsIT extends DatabaseServers {
         assertThat(proof).doesNotExist();
     }
 
+    /** SQLite reads its statistics with the schema, whatever it is asked. Unbounded, these take 1 GB. */
+    @Test
+    void theStatisticsOfAnSqliteBackupTakeLittleMemory() throws Exception {
+        Files.writeString(
+                client.dir.resolve("greedy.sql"),
+                """
+                .dbconfig defensive off
+                CREATE TABLE t (a PRIMARY KEY); INSERT INTO t VALUES (1); ANALYZE; PRAGMA writable_schema = ON;
+                UPDATE sqlite_master SET sql = 'CREATE TABLE sqlite_stat1 (tbl, idx, x, stat AS (length(hex(zeroblob(300000000 + length(tbl))))))'
+                WHERE name = 'sqlite_stat1';
+                """);
+        client.sh("sqlite3 greedy < greedy.sql");
+        String source = "sqlite://" + client.dir + "/greedy";
+        assertThat(failed(client.backup(source).run())).contains("out of memory");
+
+        client.program("blind/sqlite3", "echo 0; echo 1; echo delete; cat >/dev/null");
+        client.sh("echo programs = $PWD/blind > agent/databases/sqlite.conf");
+        Backup forged = client.backup(source);
+        client.sh("rm agent/databases/sqlite.conf");
+        assertThat(failed(client.restore(forged.complete(), source + "-copy", client::foreign)))
+                .contains("out of memory");
+    }
+
     @Test
     void noFileOfAnSqliteDatabaseLeadsToAnother() throws Exception {
         client.sh(
