@@ -351,7 +351,17 @@ class IdentifiersIT {
                 cluster.holdfast::preflight, p -> p.verdict() == PreflightView.Verdict.ALLOWED);
         cluster.holdfast.failover();
         pg("postgres", "DROP DATABASE orders");
-        assertThat(cluster.says(6, "restore", "crit:postgres://orders", "--dry-run"))
+        Commands.Said beside =
+                cluster.holdfast.say("restore", "crit:postgres://orders", "--dry-run");
+        assertThat(beside.toString()).contains("other databases (copy)", "?shared");
+        assertThat(
+                        cluster.says(
+                                6,
+                                "restore",
+                                "crit:postgres://orders",
+                                "--target",
+                                "postgres://orders?shared",
+                                "--dry-run"))
                 .contains("another machine", "?trusted");
         cluster.says(
                 0, "restore", "crit:postgres://orders", "--target", "postgres://orders?trusted");
