@@ -59,6 +59,9 @@ public final class ManifestReader {
     /** Of an entry, attribute or part, in bytes. */
     static final int MESSAGE_BYTES = 250;
 
+    /** Of a name or a link's target, in bytes. No file system has longer ones, and spelling one out takes 16 times as much. */
+    static final int MAX_NAME_BYTES = 1 << 16;
+
     /** Of one number in a list of them. */
     private static final int NUMBER_BYTES = 8;
 
@@ -287,6 +290,9 @@ public final class ManifestReader {
     private ManifestEntry entry(Read in, Entry entry) throws StoreException.Corrupt {
         Reference node = in.id();
         ManifestEntry.Type type = type(node, entry.getType());
+        if (Math.max(entry.getName().size(), entry.getLinkTarget().size()) > MAX_NAME_BYTES) {
+            throw corrupt(node, "a name or a link of more than " + MAX_NAME_BYTES + " bytes");
+        }
         try {
             Optional<Reference> subtree =
                     entry.hasSubtree()

@@ -117,6 +117,12 @@ class ManifestTest {
         assertThat(file.content()).containsExactly(nodes.chunk(1));
     }
 
+    @Test
+    void endlessNamesAndLinksAreRefused() throws Exception {
+        ByteString endless = ByteString.copyFromUtf8("n".repeat(ManifestReader.MAX_NAME_BYTES + 1));
+        refused(Entry.newBuilder().setLinkTarget(endless), "a name or a link of more than");
+    }
+
     /** A lack of memory is no damage: a restore would go on past that. */
     @Test
     void aReaderAsksForRoomBeforeEachNodeAndEntry() throws Exception {

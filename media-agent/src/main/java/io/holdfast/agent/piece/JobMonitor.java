@@ -6,6 +6,7 @@ import io.holdfast.agent.proto.v1.Told;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
@@ -216,7 +217,20 @@ public final class JobMonitor {
     }
 
     private void log(LogLine.Level level, byte[] path, String message) {
-        log.line(level, brief(PathText.of(path)), brief(message));
+        log.line(level, brief(path), brief(message));
+    }
+
+    /** Cut before it is spelled out, which can take 16 bytes of memory for each of its own. */
+    private static String brief(byte[] path) {
+        return path.length <= 8 * MAX_CHARS
+                ? brief(PathText.of(path))
+                : PathText.of(Arrays.copyOf(path, MAX_CHARS / 8))
+                        + "... ("
+                        + path.length
+                        + " bytes) ..."
+                        + PathText.of(
+                                Arrays.copyOfRange(
+                                        path, path.length - MAX_CHARS / 16, path.length));
     }
 
     /** Lines wait in memory until somebody reads them, and a path may take a megabyte. */
