@@ -194,6 +194,7 @@ public abstract class ChunkStoreContractTest {
         append(frames.get(3));
         append(frames.get(17));
         assertThat(store.commitPiece(Samples.SESSION, piece)).isEmpty();
+        assertThat(store.holds(Samples.id(piece))).isTrue();
         assertThat(store.holdsPiece(Samples.id(piece))).isTrue();
         assertThat(store.holdsPiece(Samples.id(frames.get(3)))).isFalse();
         assertThat(store.commitPiece(Samples.SESSION, piece)).isEmpty();

@@ -121,6 +121,7 @@ class ManifestTest {
     void endlessNamesAndLinksAreRefused() throws Exception {
         ByteString endless = ByteString.copyFromUtf8("n".repeat(ManifestReader.MAX_NAME_BYTES + 1));
         refused(Entry.newBuilder().setLinkTarget(endless), "a name or a link of more than");
+        refused(Entry.newBuilder().setName(endless), "a name or a link of more than");
     }
 
     /** A lack of memory is no damage: a restore would go on past that. */
@@ -565,13 +566,14 @@ class ManifestTest {
         if (entry.getType() == Entry.Type.TYPE_UNSPECIFIED) {
             entry.setType(Entry.Type.FILE);
         }
+        if (entry.getName().isEmpty()) {
+            entry.setName(ByteString.copyFromUtf8("f"));
+        }
         Node node =
                 Node.newBuilder()
                         .setVersion(ManifestWriter.VERSION)
                         .setKeys(ByteString.copyFrom(nodes.chunk(1).key()))
-                        .setDirectory(
-                                Directory.newBuilder()
-                                        .addEntries(entry.setName(ByteString.copyFromUtf8("f"))))
+                        .setDirectory(Directory.newBuilder().addEntries(entry))
                         .build();
         Reference id = nodes.put(node.toByteArray(), List.of(nodes.chunk(1).id()));
         assertThatThrownBy(() -> read(id))

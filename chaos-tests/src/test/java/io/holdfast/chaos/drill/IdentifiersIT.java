@@ -353,6 +353,7 @@ class IdentifiersIT {
         pg("postgres", "DROP DATABASE orders");
         Commands.Said beside =
                 cluster.holdfast.say("restore", "crit:postgres://orders", "--dry-run");
+        assertThat(beside.exit()).as(beside.toString()).isEqualTo(1);
         assertThat(beside.toString()).contains("other databases (copy)", "?shared");
         assertThat(
                         cluster.says(

@@ -100,6 +100,7 @@ final class MariaDbSwap {
         List<String> newTables = tables(fresh, "<> 'VIEW'");
         List<List<String>> defaults = defaultsOfSequences(fresh);
         String oldCollation = collation(target);
+        requireReplaceable(guests, monitor); // and the dumps of the code minutes
         dropCode(fresh);
         monitor.checkCancelled();
 

@@ -74,8 +74,11 @@ final class Vacancy {
         }
         try {
             Posix.stat(target, name);
-        } catch (Posix.Failure _) {
-            return; // if the name cannot be made either, the restore says why
+        } catch (Posix.Failure e) {
+            if (e.errno() == Posix.ENOENT) {
+                return;
+            }
+            throw e;
         }
         throw refused(spec, "has '" + PathBytes.text(name) + "' already");
     }
