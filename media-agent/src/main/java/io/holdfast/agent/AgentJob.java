@@ -26,6 +26,9 @@ final class AgentJob {
     /** A piece of little content can have warnings without end, and the agent's disk is not. */
     static final long MOST_LOGGED_CHARS = 16 << 20;
 
+    /** Of the lines that are kept: enough for all of them, unless a piece has made them long. */
+    private static final long MOST_KEPT_CHARS = 1 << 20;
+
     /** Progress is told so often also where there is none: whoever hears nothing knows that all is lost. */
     private static final long SIGN_OF_LIFE = TimeUnit.SECONDS.toNanos(30);
 
@@ -34,6 +37,7 @@ final class AgentJob {
     private final List<LogLine> lines = new ArrayList<>();
     private long dropped;
     private long logged;
+    private long kept;
     private @Nullable Outcome outcome;
     private volatile boolean stopping;
     private boolean checkpointing;
@@ -62,7 +66,8 @@ final class AgentJob {
             logged += path.length() + message.length();
             log.info("job {} {}: {}: {}", id, level, path, message);
         }
-        if (lines.size() == LINES) {
+        kept += path.length() + message.length();
+        if (lines.size() == LINES || kept > MOST_KEPT_CHARS) {
             dropped++;
             return;
         }
