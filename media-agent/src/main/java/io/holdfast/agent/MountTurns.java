@@ -1,6 +1,15 @@
 package io.holdfast.agent;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import com.google.common.io.Closer;
+import com.google.common.util.concurrent.Uninterruptibles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -10,12 +19,35 @@ import java.util.concurrent.Semaphore;
  * own copy of every class in there, and {@code snap} uses the one that is built in. Thread-safe.
  */
 public final class MountTurns {
+    private static final Duration POLL = Duration.ofMillis(200);
     private static final Map<Path, Semaphore> TURNS = new ConcurrentHashMap<>();
 
     private MountTurns() {}
 
-    /** The one permit of a place. */
-    public static Semaphore of(Path place) {
-        return TURNS.computeIfAbsent(place, _ -> new Semaphore(1, true));
+    /**
+     * Waits for a turn, which ends when it is closed or this process dies.
+     *
+     * @param lock the file that stands for the mount point among the agent and its children; made when missing
+     * @param checkCancelled throws to end the wait
+     */
+    public static Closeable take(Path lock, Runnable checkCancelled) throws IOException {
+        // A lock of a file is the whole process's, so its threads take turns first.
+        Semaphore free = TURNS.computeIfAbsent(lock, _ -> new Semaphore(1, true));
+        while (!Uninterruptibles.tryAcquireUninterruptibly(free, POLL)) {
+            checkCancelled.run();
+        }
+        Closer turn = Closer.create();
+        turn.register(free::release);
+        try {
+            FileChannel file = turn.register(FileChannel.open(lock, CREATE, WRITE));
+            while (file.tryLock() == null) {
+                checkCancelled.run();
+                Uninterruptibles.sleepUninterruptibly(POLL);
+            }
+            return turn;
+        } catch (IOException | RuntimeException e) {
+            turn.close();
+            throw e;
+        }
     }
 }

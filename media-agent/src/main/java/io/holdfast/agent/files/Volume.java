@@ -6,9 +6,9 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.OwnFiles;
 import io.holdfast.agent.stream.Program;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,8 +16,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -86,23 +84,16 @@ record Volume(Path home, String name, String what, String type, List<String> opt
                 .toString();
     }
 
-    /** Waits until no other job uses it. */
+    /** Waits until no other job uses it, in this process or in another of the agent. */
     Turn take(JobMonitor monitor) throws IOException {
-        Semaphore free = MountTurns.of(mountPoint());
-        try {
-            while (!free.tryAcquire(200, TimeUnit.MILLISECONDS)) {
-                monitor.checkCancelled();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("The agent stops");
-        }
-        Turn turn = new Turn(this, free, monitor);
+        Closeable held =
+                MountTurns.take(home.resolve("volume-" + id() + ".lock"), monitor::checkCancelled);
+        Turn turn = new Turn(this, held, monitor);
         try {
             turn.clear();
             return turn;
         } catch (IOException | RuntimeException e) {
-            free.release();
+            held.close();
             throw e;
         }
     }
@@ -110,16 +101,16 @@ record Volume(Path home, String name, String what, String type, List<String> opt
     /** One job's use of a volume. Closing it undoes all, also after a cancel. */
     static final class Turn implements AutoCloseable {
         private final Volume volume;
-        private final Semaphore free;
+        private final Closeable held;
         private final JobMonitor monitor;
         private final JobMonitor lasting;
 
         /** Has the place of a snapshot that is still to be removed. */
         private final Path owed;
 
-        private Turn(Volume volume, Semaphore free, JobMonitor monitor) {
+        private Turn(Volume volume, Closeable held, JobMonitor monitor) {
             this.volume = volume;
-            this.free = free;
+            this.held = held;
             this.monitor = monitor;
             this.lasting = new JobMonitor((_, who, what) -> monitor.say(who, what));
             this.owed = volume.home().resolve("snapshot-of-" + volume.id());
@@ -194,7 +185,7 @@ record Volume(Path home, String name, String what, String type, List<String> opt
             try {
                 clear();
             } finally {
-                free.release();
+                held.close();
             }
         }
     }
