@@ -214,6 +214,7 @@ public final class AgentMain {
                                             channels.channel(endpoint, PeerIdentity.STORAGE, id),
                                     config.dataDir(),
                                     config.workers(),
+                                    Runtime.getRuntime().maxMemory(),
                                     version,
                                     InstantSource.system()));
             ward.ifPresent(service.listener()::replacedBy);

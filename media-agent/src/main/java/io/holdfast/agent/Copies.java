@@ -1,6 +1,7 @@
 package io.holdfast.agent;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.holdfast.agent.child.Children;
 import io.holdfast.agent.files.RestoredCheck;
 import io.holdfast.agent.files.Spare;
 import io.holdfast.agent.files.TreeRemoval;
@@ -51,6 +52,7 @@ final class Copies {
 
     private final Path notes;
     private final Hooks hooks;
+    private final Children children;
     private final ClientKeys keys;
     private final InstantSource clock;
 
@@ -110,7 +112,8 @@ final class Copies {
         }
     }
 
-    Copies(MediaAgentService.Options options) {
+    Copies(MediaAgentService.Options options, Children children) {
+        this.children = children;
         this.notes = options.dataDir().resolve("copies");
         this.hooks = new Hooks(options.dataDir().resolve("hooks"), "agent", "owner's test program");
         this.keys = options.keys();
@@ -118,8 +121,7 @@ final class Copies {
     }
 
     /** What a method does for a restore, with all that a copy needs around it; unchanged when it is none. */
-    Method.Transfer around(Identifier input, Method.Restore restore, Method method) {
-        Method.Transfer writing = method.target(restore);
+    Method.Transfer around(Identifier input, Method.Restore restore, Method.Transfer writing) {
         Optional<String> kind = restore.output().param("copy");
         if (kind.isEmpty() || restore.order().getDryRun()) {
             return writing;
@@ -193,7 +195,7 @@ final class Copies {
             // The program may have mounted a disk there.
             Path disk =
                     Files.isDirectory(target) ? target : Objects.requireNonNull(target.getParent());
-            monitor.allowRoom(Spare.at(disk).bytes(), () -> Spare.at(disk).isUsedUp());
+            monitor.allowRoom(Spare.at(disk).bytes(), Spare.watch(disk));
             long from = System.nanoTime();
             outcome = writing.run(storage, monitor);
             worked = System.nanoTime() - from;
@@ -204,14 +206,12 @@ final class Copies {
         if (copy.isTest() && outcome.getState() != Outcome.State.FAILED) {
             monitor.phase("compare");
             int before = monitor.errors();
-            var _ =
-                    new RestoredCheck(
-                                    keys,
-                                    restore.key(),
-                                    storage,
-                                    monitor,
-                                    what -> monitor.error(new byte[0], what))
-                            .run(restore.header(), target);
+            if (restore.order().hasGrant()) {
+                children.compare(keys, restore, target, storage, monitor);
+            } else {
+                RestoredCheck.logDifferences(
+                        keys, restore.key(), restore.header(), target, storage, monitor);
+            }
             if (monitor.errors() > before) {
                 return outcome.setState(Outcome.State.FAILED)
                         .setMessage(

@@ -3,6 +3,7 @@ package io.holdfast.agent;
 import io.grpc.Channel;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.child.Children;
 import io.holdfast.agent.database.Databases;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.files.FilesMethod;
@@ -14,6 +15,7 @@ import io.holdfast.agent.find.NameIndex;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.Methods;
 import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.RemoteStorage;
 import io.holdfast.agent.proto.v1.AcknowledgeReply;
@@ -69,6 +71,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -98,6 +101,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     private final ContextCheck check;
     private final JobBook book;
     private final Orders orders;
+    private final Children children;
     private final NameIndex names;
 
     private final Methods methods;
@@ -119,6 +123,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
      * @param storage gives a channel to the storage of an id at an endpoint; it is not closed here
      * @param dataDir folder of its own
      * @param workers threads of a job
+     * @param childHeapBytes of each process that reads another client's piece
      */
     public record Options(
             PeerIdentity identity,
@@ -130,6 +135,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             BiFunction<Endpoint, String, Channel> storage,
             Path dataDir,
             int workers,
+            long childHeapBytes,
             String version,
             InstantSource clock) {}
 
@@ -157,14 +163,16 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         this.names =
                 new NameIndex(options.dataDir().resolve("names"), options.keys(), options.clock());
         this.book = JobBook.open(options.dataDir().resolve("jobs"));
+        MethodHost host =
+                new MethodHost(
+                        options.version(), options.dataDir(), options.workers(), options.clock());
+        this.children = new Children(host, options.tls().folder(), options.childHeapBytes());
         this.orders =
                 new Orders(
                         options,
                         methods,
-                        new HookedBackups(new Hooks(options.dataDir().resolve("hooks")), book));
-        MethodHost host =
-                new MethodHost(
-                        options.version(), options.dataDir(), options.workers(), options.clock());
+                        new HookedBackups(new Hooks(options.dataDir().resolve("hooks")), book),
+                        children);
         this.listener = new Listener(host, options.tls(), methods, new OpenJobs());
     }
 
@@ -276,6 +284,9 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         private final ServerCallStreamObserver<T> call;
         private boolean gone;
 
+        /** Is cancelled when nobody listens any more. */
+        private final JobMonitor monitor = new JobMonitor((_, _, _) -> {});
+
         Stream(ServerCallStreamObserver<T> call) {
             this.call = call;
             call.setOnReadyHandler(this::wake);
@@ -288,6 +299,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
 
         private synchronized void leave() {
             gone = true;
+            monitor.cancel();
             notifyAll();
         }
 
@@ -508,8 +520,13 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                                     order.getInput(),
                                     Purpose.RESTORE,
                                     order.getTicket())) {
-                        new ListJob(key, session, entry -> sendEntry(stream, entry))
-                                .run(header, order.getPath(), order.getRecursive());
+                        Consumer<ListEntry> each = entry -> sendEntry(stream, entry);
+                        if (order.hasGrant()) {
+                            children.list(order, key, session, stream.monitor, each);
+                        } else {
+                            new ListJob(key, session, each)
+                                    .run(header, order.getPath(), order.getRecursive());
+                        }
                         stream.complete();
                     } catch (IOException | RuntimeException e) {
                         stream.fail(told(e));

@@ -1,5 +1,6 @@
 package io.holdfast.agent;
 
+import io.holdfast.agent.child.Children;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.Methods;
 import io.holdfast.agent.piece.JobStorage;
@@ -48,13 +49,19 @@ final class Orders {
     private final Methods methods;
     private final HookedBackups hooked;
     private final Copies copies;
+    private final Children children;
     private final Pace pace = new Pace(System::nanoTime);
 
-    Orders(MediaAgentService.Options options, Methods methods, HookedBackups hooked) {
+    Orders(
+            MediaAgentService.Options options,
+            Methods methods,
+            HookedBackups hooked,
+            Children children) {
+        this.children = children;
         this.options = options;
         this.methods = methods;
         this.hooked = hooked;
-        this.copies = new Copies(options);
+        this.copies = new Copies(options, children);
     }
 
     /** The work of an order. @throws RuntimeException that tells the caller what is wrong with it */
@@ -168,17 +175,21 @@ final class Orders {
         requireHere(output, "output");
         Endpoint storage = requireStorage(input, "input");
         Method method = methods.forTarget(output);
+        Method.Restore restore =
+                new Method.Restore(
+                        output,
+                        id,
+                        Wire.uuid(what.getPiece(), "piece id"),
+                        Wire.chunkId(what.getPieceHeader()),
+                        key(what.hasGrant(), what.getGrant()),
+                        what);
         Method.Transfer transfer =
                 copies.around(
                         input,
-                        new Method.Restore(
-                                output,
-                                id,
-                                Wire.uuid(what.getPiece(), "piece id"),
-                                Wire.chunkId(what.getPieceHeader()),
-                                key(what.hasGrant(), what.getGrant()),
-                                what),
-                        method);
+                        restore,
+                        what.hasGrant()
+                                ? children.restore(method, methods.packageOf(method), restore)
+                                : method.target(restore));
         TicketBody ticket = Tickets.read(order.getTicket());
         long orderNanos = System.nanoTime();
         Work work =

@@ -179,8 +179,8 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
             long quarter = folder.toFile().getUsableSpace() / 4;
             sample.monitor.allowRoom(
                     Long.MAX_VALUE,
-                    () ->
-                            folder.toFile().getUsableSpace() < quarter
+                    coming ->
+                            folder.toFile().getUsableSpace() - coming < quarter
                                     || Spare.at(folder).inodes() < 0);
             // It takes the rights of what was backed up, perhaps for everybody: those of this
             // folder stay.

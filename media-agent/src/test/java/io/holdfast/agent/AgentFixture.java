@@ -6,6 +6,7 @@ import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.proto.v1.AcknowledgeRequest;
 import io.holdfast.agent.proto.v1.BackupOrder;
+import io.holdfast.agent.proto.v1.Grant;
 import io.holdfast.agent.proto.v1.JobEvent;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.LogLine;
@@ -25,10 +26,12 @@ import io.holdfast.agent.tls.GrpcServerHost;
 import io.holdfast.agent.tls.GrpcTls;
 import io.holdfast.agent.tls.TestPki;
 import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.agent.wire.Grants;
 import io.holdfast.agent.wire.Tickets;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -49,6 +52,9 @@ import java.util.UUID;
 public final class AgentFixture implements AutoCloseable {
     /** Ahead of the files' times, so that a cache trusts them without waiting. */
     public static final InstantSource AHEAD = () -> Instant.now().plusSeconds(3600);
+
+    /** Much less than a test's own heap. */
+    public static final long CHILD_HEAP_BYTES = 160L << 20;
 
     public final Epoch epoch = new Epoch(1, Site.LOCAL);
     public final Path dir;
@@ -111,6 +117,7 @@ public final class AgentFixture implements AutoCloseable {
                                 (at, id) -> channels.channel(at, "storage", id),
                                 dir.resolve("agent"),
                                 2,
+                                CHILD_HEAP_BYTES,
                                 "test",
                                 AHEAD),
                         methods);
@@ -199,6 +206,20 @@ public final class AgentFixture implements AutoCloseable {
             body.setPurpose(Purpose.RESTORE).setPieces(order.getRestore().getPieceHeader());
         }
         return Tickets.sign(body.build(), nodeTls);
+    }
+
+    /** What lets a piece of this client come as another client's would. */
+    public Grant grant(ByteString header) {
+        try {
+            PieceHeader piece = PieceHeader.parse(store.read(Wire.chunkId(header)));
+            return Grants.make(
+                    piece,
+                    piece.open(keys),
+                    List.of(agentTls.chain().getFirst().getPublicKey()),
+                    pki.member("operator", "ada"));
+        } catch (Exception e) {
+            throw new AssertionError(e);
+        }
     }
 
     /** A ticket to list a piece. */

@@ -66,7 +66,7 @@ class CopiesTest {
         public Transfer target(Restore restore) {
             return (storage, monitor) -> {
                 if (restore.output().has("full")) {
-                    monitor.allowRoom(1 << 20, () -> false);
+                    monitor.allowRoom(1 << 20, _ -> false);
                 }
                 Outcome.Builder outcome = files.target(restore).run(storage, monitor);
                 Files.writeString(Path.of(restore.output().location(), "a"), "A");

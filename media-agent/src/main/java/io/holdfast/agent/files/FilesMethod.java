@@ -183,6 +183,9 @@ public final class FilesMethod implements Method {
                         new RestorePreview(spec, restore.key(), storage, monitor).run();
                 return withCautions(outcome(seen, target), what, seen.privileged(), seen.detour());
             }
+            if (what.hasGrant()) {
+                Spare.keep(target, monitor);
+            }
             RestoreJob.Result done = new RestoreJob(spec, restore.key(), storage, monitor).run();
             return withCautions(outcome(done), what, done.privileged(), done.detour());
         };

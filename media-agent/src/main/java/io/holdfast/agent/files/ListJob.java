@@ -48,7 +48,8 @@ public final class ListJob {
     public static final class NotFound extends IOException {
         private static final long serialVersionUID = 1;
 
-        NotFound(String path) {
+        /** Of a path as it was asked for. */
+        public NotFound(String path) {
             super("The piece holds no path '" + path + "'; list its root to see what it holds");
         }
     }

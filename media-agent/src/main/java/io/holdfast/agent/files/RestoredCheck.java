@@ -67,8 +67,26 @@ public final class RestoredCheck {
         this(keys, header -> header.open(keys), storage, monitor, problems);
     }
 
-    /** The same of a piece that {@code key} opens, which may be another client's. */
-    public RestoredCheck(
+    /** Compares a piece that {@code key} opens, which may be another client's; each difference is an error in the job's log. */
+    public static void logDifferences(
+            ClientKeys keys,
+            PieceKey key,
+            ChunkId pieceHeader,
+            Path target,
+            JobStorage storage,
+            JobMonitor monitor)
+            throws IOException {
+        var _ =
+                new RestoredCheck(
+                                keys,
+                                key,
+                                storage,
+                                monitor,
+                                what -> monitor.error(new byte[0], what))
+                        .run(pieceHeader, target);
+    }
+
+    private RestoredCheck(
             ClientKeys keys,
             PieceKey key,
             JobStorage storage,

@@ -1,11 +1,13 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.JobMonitor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * What a file system can give to an owner's copy and still serve its machine; negative when it has less than its reserve.
+ * What a file system can give to an owner's copy, or to another client's backup, and still serve its machine; negative when it has less than its reserve.
  *
  * @param bytes all that is free but two gigabytes; of a small disk but a tenth, and of a large one a hundredth
  * @param inodes likewise, but a hundred thousand; 0 where the file system counts none
@@ -37,8 +39,20 @@ public record Spare(long bytes, long inodes) {
         return all <= 0 ? 0 : free - Math.max(all / 100, Math.min(reserve, all / 10));
     }
 
-    /** Whether a reserve is being used. */
-    public boolean isUsedUp() {
-        return bytes < 0 || inodes < 0;
+    /** Lets a restore leave the reserve of the disk that an absolute path is on, or would be made on. */
+    public static void keep(String target, JobMonitor monitor) {
+        monitor.allowRoom(Long.MAX_VALUE, watch(PathBytes.path(TargetFolders.utf8(target))));
+    }
+
+    /** Says when the reserve of that disk is about to be used. */
+    public static JobMonitor.Disk watch(Path target) {
+        return coming -> {
+            Path there = target;
+            while (!Files.isDirectory(there) && there.getParent() != null) {
+                there = there.getParent();
+            }
+            Spare now = at(there);
+            return now.bytes() < coming || now.inodes() < 0;
+        };
     }
 }

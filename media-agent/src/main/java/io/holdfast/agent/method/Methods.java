@@ -1,5 +1,6 @@
 package io.holdfast.agent.method;
 
+import com.google.common.collect.MapMaker;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.standard.Identifier;
 import java.util.LinkedHashMap;
@@ -12,6 +13,7 @@ import java.util.function.Function;
 public final class Methods {
     private final Method usual;
     private final Map<String, Method> builtIn = new LinkedHashMap<>();
+    private final Map<Method, String> packages = new MapMaker().weakKeys().makeMap();
     private volatile Map<String, Method> byName = builtIn;
 
     /**
@@ -43,11 +45,19 @@ public final class Methods {
         return new IllegalArgumentException("the name of method '" + name + "' is taken");
     }
 
-    /** From now on these are all the methods that were pushed. Jobs that have begun keep theirs. */
-    public void pushed(List<Method> pushed) {
+    /** From now on these are all the methods that were pushed, by their packages' digests. Jobs that have begun keep theirs. */
+    public void pushed(Map<String, Method> pushed) {
         Map<String, Method> next = new LinkedHashMap<>(builtIn);
-        pushed.forEach(method -> next.put(method.name(), method));
+        pushed.forEach((sha256, method) -> {
+            packages.put(method, sha256);
+            next.put(method.name(), method);
+        });
         byName = next;
+    }
+
+    /** The digest of a method's package, also when it serves no more; empty for one that is built in. */
+    public String packageOf(Method method) {
+        return packages.getOrDefault(method, "");
     }
 
     /** The method of a name that is built in, whether it serves or not. */

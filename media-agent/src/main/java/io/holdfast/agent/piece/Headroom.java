@@ -3,7 +3,7 @@ package io.holdfast.agent.piece;
 import java.util.function.LongSupplier;
 
 /**
- * Ends a job that reads a piece before the heap is full, which would end the agent. Each thing that such a job keeps has its
+ * Ends a job that reads a piece before the heap is full, which would end its process: the agent, or the child that reads another client's piece. Each thing that such a job keeps has its
  * own bound, but a thief's piece can fill all of them at once, with entries that take more than anybody has reckoned. So this
  * measures the heap. Thread-safe.
  */
@@ -43,7 +43,7 @@ final class Headroom {
             collect.run();
             if (!fits(bytes, 7)) {
                 throw new JobFailed(
-                        ("This piece takes more memory than the agent can spare of its %d MiB; what was restored stays. Name a part of it,"
+                        ("This piece takes more memory than the agent can spare of its %d MiB; whatever was written stays. Name a part of it,"
                                         + " or wait until the agent's other job has ended. Give the agent more memory (-Xmx) only if you trust"
                                         + " the piece: a stolen client can make one that fills any heap")
                                 .formatted(most >> 20));

@@ -31,8 +31,8 @@ public final class JobMonitor {
 
     /** Where a restore writes. */
     public interface Disk {
-        /** Whether the restore has to stop for want of room; looks now. */
-        boolean isFull() throws IOException;
+        /** Whether the restore has to stop for want of room, when so many bytes are about to be taken; looks now. */
+        boolean isFull(long coming) throws IOException;
     }
 
     /** Longest path, or message, of a line; more than Linux takes at once as a path. */
@@ -41,9 +41,11 @@ public final class JobMonitor {
     /** What a restore may write beyond what was said. */
     public static final long MORE_BYTES = 64L << 20;
 
+    private static final String FIRST_PHASE = "scan";
     private static final long MORE_ENTRIES = 1_000_000;
     private static final long BLOCK_BYTES = 4096;
     private static final int ENTRIES_A_LOOK = 16;
+    private static final long BYTES_A_LOOK = 4L << 20;
 
     /** What a file system takes for an extended attribute beside its name and value, at most. */
     private static final long XATTR_BYTES = 64;
@@ -58,13 +60,15 @@ public final class JobMonitor {
     private final AtomicInteger warnings = new AtomicInteger();
     private final AtomicInteger errors = new AtomicInteger();
     private final Log log;
-    private volatile String phase = "scan";
+    private volatile String phase = FIRST_PHASE;
     private volatile boolean cancelled;
     private volatile long mostBytes = Long.MAX_VALUE;
     private volatile long mostEntries = Long.MAX_VALUE;
     private volatile long room = Long.MAX_VALUE;
-    private volatile Disk disk = () -> false;
+    private volatile Disk disk = _ -> false;
     private long entries;
+    private volatile long bytesAtLook;
+    private long blocksAtLook;
     private volatile @Nullable JobStorage session;
     private volatile @Nullable ChunkId part;
 
@@ -125,13 +129,14 @@ public final class JobMonitor {
         if (entries > mostEntries) {
             throw tooMuch(mostEntries + " files and folders, or blocks of attributes");
         }
-        if (entries / ENTRIES_A_LOOK > looks && disk.isFull()) {
+        if (entries / ENTRIES_A_LOOK > looks && disk.isFull(0)) {
             throw noRoom();
         }
     }
 
     private static JobFailed noRoom() {
-        return new JobFailed("There is no space left for this copy: it would fill its disk");
+        return new JobFailed(
+                "There is no space left for this copy: it would fill its disk, of which a reserve is kept. Make room, or restore less");
     }
 
     private static JobFailed tooMuch(String most) {
@@ -147,14 +152,46 @@ public final class JobMonitor {
         blocks.add(count);
     }
 
-    /** Ends a restore that has written more than {@link #allow} lets it, or that leaves the agent no {@link Headroom}. */
-    public void checkBytes() throws JobFailed {
+    /** Ends a restore that has written more than {@link #allow} or {@link #allowRoom} lets it, or that leaves its process no {@link Headroom}. */
+    public void checkBytes() throws IOException {
         Headroom.HEAP.require(0);
-        if (bytesRead.sum() + BLOCK_BYTES * blocks.sum() > mostBytes) {
+        long written = bytesRead.sum() + BLOCK_BYTES * blocks.sum();
+        if (written > mostBytes) {
             throw tooMuch(mostBytes + " bytes");
         }
-        if (bytesRead.sum() + BLOCK_BYTES * (blocks.sum() + files.sum()) > room) {
+        if (written + BLOCK_BYTES * files.sum() > room
+                || (written - bytesAtLook >= BYTES_A_LOOK && isDiskFull(written))) {
             throw noRoom();
+        }
+    }
+
+    /** The blocks between holes are counted before they are written. */
+    private synchronized boolean isDiskFull(long written) throws IOException {
+        long coming = blocks.sum() - blocksAtLook;
+        if (disk.isFull(BLOCK_BYTES * coming)) {
+            return true;
+        }
+        blocksAtLook += coming;
+        bytesAtLook = written;
+        return false;
+    }
+
+    /** Logs and counts a line of another process that works for this job. */
+    public void repeat(LogLine line) {
+        switch (line.getLevel()) {
+            case WARNING -> warnings.incrementAndGet();
+            case ERROR -> errors.incrementAndGet();
+            default -> {}
+        }
+        log.line(line.getLevel(), brief(line.getPath()), brief(line.getMessage()));
+    }
+
+    /** Counts what such a process has done between two of its reports. */
+    public void follow(Progress before, Progress now) {
+        files.add(now.getFiles() - before.getFiles());
+        bytesRead.add(now.getBytesRead() - before.getBytesRead());
+        if (!now.getPhase().equals(FIRST_PHASE)) {
+            phase = now.getPhase();
         }
     }
 

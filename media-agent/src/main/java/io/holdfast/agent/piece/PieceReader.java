@@ -92,6 +92,11 @@ public final class PieceReader implements AutoCloseable {
         return header;
     }
 
+    /** What opens this piece, and no other. */
+    public byte[] rootKey() {
+        return root.key();
+    }
+
     /** What was backed up. */
     public ManifestEntry root() throws IOException {
         return manifest.root(root);

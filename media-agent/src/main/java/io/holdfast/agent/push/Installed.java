@@ -62,15 +62,20 @@ final class Installed {
             try {
                 List<Unpacked> all = new ArrayList<>();
                 for (String sha256 : Files.readAllLines(file)) {
-                    Path folder = folder(sha256);
-                    String manifest = Files.readString(folder.resolve(Manifest.FILE));
-                    all.add(new Unpacked(sha256, Manifest.parse(manifest), folder));
+                    all.add(unpacked(dataDir, sha256));
                 }
                 all.stream().findFirst().ifPresent(p -> methods.put(p.manifest().name(), all));
             } catch (IOException | IllegalArgumentException e) {
                 log.warn("{} is passed over: {}", file, e.toString());
             }
         }
+    }
+
+    /** Reads one package's manifest. */
+    static Unpacked unpacked(Path dataDir, String sha256) throws IOException {
+        Path folder = home(dataDir).resolve("packages").resolve(sha256);
+        String manifest = Files.readString(folder.resolve(Manifest.FILE));
+        return new Unpacked(sha256, Manifest.parse(manifest), folder);
     }
 
     static Path home(Path dataDir) {

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -296,15 +297,11 @@ public final class Listener {
         }
         String name = one.manifest().name();
         methods.requireFree(name);
-        Method method =
-                switch (one.manifest().code()) {
-                    case Manifest.PartOfAgent code -> MethodLoader.load(one, code, host);
-                    case Manifest.Confined code when methods.builtIn(name).isEmpty() ->
-                            new ProgramMethod(one, code, host, tls.folder());
-                    case Manifest.Confined _, Manifest.WholeAgent _ ->
-                            throw new IllegalArgumentException(
-                                    "a method of that name is built in, and comes with the agent");
-                };
+        if (one.manifest().code() instanceof Manifest.Confined
+                && methods.builtIn(name).isPresent()) {
+            throw Packages.builtIn();
+        }
+        Method method = Packages.method(one, host, tls.folder());
         loaded.put(one.sha256(), method);
         return method;
     }
@@ -312,7 +309,7 @@ public final class Listener {
     /** Removes what the statements allow no more, and lets the rest serve. */
     private void settle() throws IOException {
         serving.clear();
-        List<Method> pushed = new ArrayList<>();
+        Map<String, Method> pushed = new LinkedHashMap<>();
         for (String name : installed.names()) {
             prune(name);
             if (name.equals(Manifest.AGENT)) {
@@ -322,7 +319,7 @@ public final class Listener {
                 try {
                     if (installed.outranks(
                             one, methods.builtIn(name).map(Method::version).orElse(""))) {
-                        pushed.add(load(one));
+                        pushed.put(one.sha256(), load(one));
                         serving.put(name, one);
                     }
                 } catch (IllegalArgumentException e) {
@@ -332,7 +329,7 @@ public final class Listener {
             }
         }
         methods.pushed(pushed);
-        loaded.values().retainAll(pushed);
+        loaded.keySet().retainAll(pushed.keySet());
         if (ward.isPresent() && jobs.isIdle()) {
             installed.sweep(running());
         }

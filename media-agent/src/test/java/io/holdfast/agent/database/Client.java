@@ -9,10 +9,7 @@ import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.NamedSource;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
-import io.holdfast.agent.wire.Grants;
 import io.holdfast.agent.wire.Tickets;
-import io.holdfast.agent.wire.Wire;
-import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
@@ -140,18 +137,7 @@ final class Client implements AutoCloseable {
 
     /** Lets the piece come as another client's would. */
     void foreign(RestoreOrder.Builder order) {
-        try {
-            PieceHeader piece =
-                    PieceHeader.parse(fixture.store.read(Wire.chunkId(order.getPieceHeader())));
-            order.setGrant(
-                    Grants.make(
-                            piece,
-                            piece.open(fixture.keys),
-                            List.of(fixture.agentTls.chain().getFirst().getPublicKey()),
-                            fixture.pki.member("operator", "ada")));
-        } catch (Exception e) {
-            throw new AssertionError(e);
-        }
+        order.setGrant(fixture.grant(order.getPieceHeader()));
     }
 
     /** All tests of a class share their servers, so the target says {@code ?shared}. */

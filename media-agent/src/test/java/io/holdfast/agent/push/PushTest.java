@@ -95,6 +95,10 @@ class PushTest {
         assertThat(failure(atStandIn.build()))
                 .contains("can change more than its target", "?trusted");
         assertThat(dir.resolve("other")).doesNotExist();
+        JobOrder.Builder granted = restore(order, made, "tar", dir.resolve("other")).toBuilder();
+        granted.getRestoreBuilder().setGrant(fixture.grant(made.getPieceHeader())).setTrusted(true);
+        completed(granted.build());
+        assertThat(dir.resolve("other/plan")).exists();
 
         fixture.service.close();
         fixture.agentHost.close();

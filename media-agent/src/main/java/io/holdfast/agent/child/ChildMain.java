@@ -1,0 +1,211 @@
+package io.holdfast.agent.child;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.holdfast.agent.MethodHost;
+import io.holdfast.agent.OneLine;
+import io.holdfast.agent.database.Databases;
+import io.holdfast.agent.files.ListJob;
+import io.holdfast.agent.files.RestoredCheck;
+import io.holdfast.agent.files.Spare;
+import io.holdfast.agent.files.VolumeMethod;
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.proto.v1.ChildTask;
+import io.holdfast.agent.proto.v1.FromChild;
+import io.holdfast.agent.proto.v1.FromChild.Failure;
+import io.holdfast.agent.proto.v1.LogLine;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.push.Packages;
+import io.holdfast.agent.stream.StreamMethod;
+import io.holdfast.agent.wire.Wire;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.Reference;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.standard.Identifier;
+import java.io.FileDescriptor;
+import java.io.FileInputStream;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The program of a child: does one {@link ChildTask}, and ends. When its agent hangs up or dies, or at SIGTERM, it stops as a
+ * cancelled job does, and undoes what such a job undoes.
+ */
+public final class ChildMain {
+    private static final Duration PROGRESS_PERIOD = Duration.ofMillis(250);
+
+    /** As long as an agent gives its own jobs. */
+    private static final Duration TO_STOP = Duration.ofSeconds(5);
+
+    /** A message may quote the piece. */
+    private static final int MOST_CHARS = 16_000;
+
+    private final Pipe pipe;
+    private final ChildTask task;
+    private final RelayedStorage storage;
+    private final JobMonitor monitor = new JobMonitor(this::log);
+    private final CountDownLatch ended = new CountDownLatch(1);
+
+    private ChildMain(Pipe pipe, ChildTask task) {
+        this.pipe = pipe;
+        this.task = task;
+        this.storage = new RelayedStorage(pipe);
+    }
+
+    /** Takes no arguments: the task has keys, and comes on standard input. */
+    public static void main(String[] args) throws IOException {
+        System.setOut(System.err); // what a library prints is no message
+        Pipe pipe =
+                new Pipe(
+                        new FileInputStream(FileDescriptor.in),
+                        new FileOutputStream(FileDescriptor.out));
+        new ChildMain(pipe, pipe.receive(ChildTask.parser())).run();
+        System.exit(0); // whatever threads a method has left
+    }
+
+    private void run() {
+        Runtime.getRuntime().addShutdownHook(new Thread(this::stop, "stop"));
+        Thread.ofPlatform().daemon().name("frames").start(() -> storage.listen(monitor::cancel));
+        Thread.ofPlatform().daemon().name("progress").start(this::keepTelling);
+        FromChild.Builder last = FromChild.newBuilder();
+        try {
+            Outcome.Builder outcome = perform();
+            last.setOutcome(outcome.setMessage(cut(outcome.getMessage())));
+        } catch (IOException | RuntimeException | Error e) {
+            last.setFailure(failure(e));
+        }
+        tellProgress();
+        tell(last);
+        ended.countDown();
+    }
+
+    private void stop() {
+        monitor.cancel();
+        var _ = Uninterruptibles.awaitUninterruptibly(ended, TO_STOP);
+    }
+
+    private Outcome.Builder perform() throws IOException {
+        ChunkId header = Wire.chunkId(task.getPieceHeader());
+        PieceKey key = piece -> Reference.of(piece.root(), task.getRootKey().toByteArray());
+        if (task.hasRestore()) {
+            return restore(task.getRestore(), header, key);
+        }
+        if (task.hasCompare()) {
+            ClientKeys keys = ClientKeys.parse(task.getCompare().getClientKeys().toByteArray());
+            RestoredCheck.logDifferences(
+                    keys, key, header, Path.of(task.getCompare().getTarget()), storage, monitor);
+        } else {
+            new ListJob(key, storage, entry -> tell(FromChild.newBuilder().setEntry(entry)))
+                    .run(header, task.getListing().getPath(), task.getListing().getRecursive());
+        }
+        return Outcome.newBuilder();
+    }
+
+    private Outcome.Builder restore(ChildTask.Restore what, ChunkId header, PieceKey key)
+            throws IOException {
+        if (what.getOrder().hasTold()) {
+            monitor.allow(what.getOrder().getTold());
+        }
+        Method method = method(what);
+        Identifier output = Identifier.parse(what.getOutput());
+        // The method for files knows better: its target may be on a volume.
+        if (method instanceof StreamMethod && output.location().startsWith("/")) {
+            Spare.keep(output.location(), monitor);
+        }
+        return method.target(
+                        new Method.Restore(
+                                output,
+                                Wire.uuid(what.getJob(), "job id"),
+                                Wire.uuid(what.getOrder().getPiece(), "piece id"),
+                                header,
+                                key,
+                                what.getOrder()))
+                .run(storage, monitor);
+    }
+
+    private static Method method(ChildTask.Restore what) throws IOException {
+        Path home = Path.of(what.getDataDir());
+        MethodHost host =
+                new MethodHost(what.getVersion(), home, what.getWorkers(), InstantSource.system());
+        if (!what.getPackageSha256().isEmpty()) {
+            return Packages.method(
+                    what.getPackageSha256(),
+                    host,
+                    Optional.of(what.getIdentityDir()).filter(dir -> !dir.isEmpty()).map(Path::of));
+        }
+        return Stream.concat(
+                        Stream.of(new VolumeMethod(host)),
+                        Databases.methods(home, host.version()).stream())
+                .filter(method -> method.name().equals(what.getMethod()))
+                .findFirst()
+                .orElseThrow(() ->
+                        new IOException(
+                                "Method "
+                                        + what.getMethod()
+                                        + " restores no other client's backup"));
+    }
+
+    private Failure.Builder failure(Throwable thrown) {
+        Failure.Builder failure =
+                Failure.newBuilder().setMessage(cut(String.valueOf(thrown.getMessage())));
+        return switch (thrown) {
+            case ListJob.NotFound _ -> failure.setKind(Failure.Kind.NO_SUCH_PATH);
+            case StoreException.Corrupt _ -> failure.setKind(Failure.Kind.CORRUPT);
+            case IOException _ -> failure;
+            case Throwable _ when monitor.isCancelled() ->
+                    failure.setMessage("The job's process was stopped; run the job again");
+            default -> {
+                LoggerFactory.getLogger(ChildMain.class).error("a child's task failed", thrown);
+                yield failure.setMessage(
+                        cut(
+                                "The agent failed: "
+                                        + thrown
+                                        + "; see its own log, then run the job again"));
+            }
+        };
+    }
+
+    private static String cut(String message) {
+        return message.length() <= MOST_CHARS ? message : OneLine.of(message, MOST_CHARS);
+    }
+
+    private void keepTelling() {
+        while (ended.getCount() > 0) {
+            tellProgress();
+            LockSupport.parkNanos(PROGRESS_PERIOD.toNanos());
+        }
+    }
+
+    /** One at a time: numbers that overtook each other would count backwards. */
+    private synchronized void tellProgress() {
+        tell(FromChild.newBuilder().setProgress(monitor.progress()));
+    }
+
+    private void log(LogLine.Level level, String path, String message) {
+        tell(
+                FromChild.newBuilder()
+                        .setLog(
+                                LogLine.newBuilder()
+                                        .setLevel(level)
+                                        .setPath(path)
+                                        .setMessage(message)));
+    }
+
+    private void tell(FromChild.Builder message) {
+        try {
+            pipe.send(message);
+        } catch (IOException e) {
+            monitor.cancel(); // the agent has died
+        }
+    }
+}

@@ -1,0 +1,153 @@
+package io.holdfast.agent.child;
+
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.proto.v1.FromChild;
+import io.holdfast.agent.proto.v1.ToChild;
+import io.holdfast.agent.storage.FrameSink;
+import io.holdfast.agent.wire.Wire;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.StoreException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.BitSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The storage as a child sees it: it can be read, through the agent's {@link FrameRelay}, and no more. Thread-safe. */
+final class RelayedStorage implements JobStorage {
+    private static final ToChild HUNG_UP =
+            ToChild.newBuilder().setFailure("The agent has ended this task").build();
+
+    private final Pipe pipe;
+    private final AtomicLong reads = new AtomicLong();
+    private final Map<Long, BlockingQueue<ToChild>> open = new ConcurrentHashMap<>();
+    private volatile boolean hungUp;
+
+    RelayedStorage(Pipe pipe) {
+        this.pipe = pipe;
+    }
+
+    /** Gives each read its answers, until the agent hangs up; {@code then} runs before the reads fail. */
+    void listen(Runnable then) {
+        try {
+            while (true) {
+                ToChild part = pipe.receive(ToChild.parser());
+                BlockingQueue<ToChild> parts = open.get(part.getRead());
+                if (parts != null) {
+                    parts.add(part);
+                }
+            }
+        } catch (IOException e) {
+            then.run();
+            hungUp = true;
+            open.values().forEach(parts -> parts.add(HUNG_UP));
+        }
+    }
+
+    @Override
+    public void read(List<ChunkId> ids, FrameSink sink) throws IOException {
+        long read = reads.incrementAndGet();
+        BlockingQueue<ToChild> parts = new LinkedBlockingQueue<>();
+        open.put(read, parts);
+        ToChild part = HUNG_UP;
+        try {
+            if (!hungUp) {
+                pipe.send(
+                        FromChild.newBuilder()
+                                .setRead(
+                                        FromChild.Read.newBuilder()
+                                                .setRead(read)
+                                                .setIds(Wire.bytes(ids))));
+                part = take(read, ids.iterator(), parts, sink);
+            }
+        } finally {
+            open.remove(read);
+            if (!part.getWhole()) {
+                pipe.send(FromChild.newBuilder().setAbandoned(read));
+            }
+        }
+        if (!part.getWhole()) {
+            throw part.hasDamage()
+                    ? new StoreException.Corrupt(part.getDamage())
+                    : new IOException(part.getFailure());
+        }
+    }
+
+    /** Gives the frames of a read to its sink. @return what ends them */
+    private ToChild take(
+            long read, Iterator<ChunkId> ids, BlockingQueue<ToChild> parts, FrameSink sink)
+            throws IOException {
+        try {
+            ToChild part;
+            while ((part = parts.take()).hasFrame()) {
+                byte[] frame = part.getFrame().toByteArray();
+                pipe.send(
+                        FromChild.newBuilder()
+                                .setTaken(
+                                        FromChild.Taken.newBuilder()
+                                                .setRead(read)
+                                                .setBytes(frame.length)));
+                sink.accept(ids.next(), frame);
+            }
+            return part;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("A read was interrupted");
+        }
+    }
+
+    private static UnsupportedOperationException readOnly() {
+        return new UnsupportedOperationException("a child makes no backup");
+    }
+
+    @Override
+    public UUID incarnation() {
+        throw readOnly();
+    }
+
+    @Override
+    public Set<ChunkId> knows(List<ChunkId> pieces) {
+        throw readOnly();
+    }
+
+    @Override
+    public BitSet missing(List<ChunkId> ids) {
+        throw readOnly();
+    }
+
+    @Override
+    public void put(byte[] frame) {
+        throw readOnly();
+    }
+
+    @Override
+    public Committed commit(byte[] pieceFrame) {
+        throw readOnly();
+    }
+
+    @Override
+    public void flush() {}
+
+    @Override
+    public void awaitDurable() {}
+
+    @Override
+    public long durableBytes() {
+        return 0;
+    }
+
+    @Override
+    public long durableFrames() {
+        return 0;
+    }
+
+    @Override
+    public void close() {}
+}
