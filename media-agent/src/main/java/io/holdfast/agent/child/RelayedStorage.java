@@ -85,8 +85,8 @@ final class RelayedStorage implements JobStorage {
             long read, Iterator<ChunkId> ids, BlockingQueue<ToChild> parts, FrameSink sink)
             throws IOException {
         try {
-            ToChild part;
-            while ((part = parts.take()).hasFrame()) {
+            ToChild part = parts.take();
+            while (part.hasFrame()) {
                 byte[] frame = part.getFrame().toByteArray();
                 pipe.send(
                         FromChild.newBuilder()
@@ -95,6 +95,7 @@ final class RelayedStorage implements JobStorage {
                                                 .setRead(read)
                                                 .setBytes(frame.length)));
                 sink.accept(ids.next(), frame);
+                part = parts.take();
             }
             return part;
         } catch (InterruptedException e) {
