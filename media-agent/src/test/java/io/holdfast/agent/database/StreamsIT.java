@@ -232,7 +232,9 @@ class StreamsIT extends DatabaseServers {
                                         backup, "files:///link?IP:10.10.11.99", Client::overwrite)))
                 .contains("symlink");
         complete(client.restore(backup, "files:///copy?IP:10.10.11.99"));
-        assertThat(client.sh("cat nas/copy/a outside/a")).isEqualTo("far\nsecret");
+        complete(client.restore(backup, "files:///granted?IP:10.10.11.99", client::foreign));
+        assertThat(client.sh("cat nas/copy/a nas/granted/a outside/a"))
+                .isEqualTo("far\nfar\nsecret");
         assertThat(client.sh("cat /proc/self/mountinfo")).doesNotContain(client.dir + "/nas");
     }
 

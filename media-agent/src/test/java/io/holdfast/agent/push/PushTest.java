@@ -388,8 +388,13 @@ class PushTest {
         assertThat(ask("files").getVersion()).isEqualTo("9.0");
         JobOrder order = fixture.backupOrder(source, "full").build();
         Path target = dir.resolve("target");
-        completed(fixture.restoreOrder(order, completed(order), target).build());
+        Outcome made = completed(order);
+        completed(fixture.restoreOrder(order, made, target).build());
         assertThat(target.resolve("plan")).hasContent("of the first week");
+        JobOrder.Builder granted = fixture.restoreOrder(order, made, dir.resolve("granted"));
+        granted.getRestoreBuilder().setGrant(fixture.grant(made.getPieceHeader()));
+        completed(granted.build());
+        assertThat(dir.resolve("granted/plan")).hasContent("of the first week");
 
         say(Rollout.none("files"));
         assertThat(ask("files").getVersion()).as("the one that is built in").isEqualTo("test");
