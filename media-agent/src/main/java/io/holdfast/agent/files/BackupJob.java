@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.Headroom;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.JobStorage;
@@ -138,6 +139,11 @@ public final class BackupJob {
         /** Memory for what folders hold until they are complete, in bytes. */
         default long entryBytes() {
             return Runtime.getRuntime().maxMemory() / 5 * 4;
+        }
+
+        /** See {@link Headroom#spare}. */
+        default long spareBytes(long enough) {
+            return Headroom.HEAP.spare(enough);
         }
 
         /** See {@link Slices#FOLDER_NAMES}. */

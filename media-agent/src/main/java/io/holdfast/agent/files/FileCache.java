@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.Headroom;
 import io.holdfast.agent.piece.KnownChunk;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry.Hole;
@@ -67,6 +68,7 @@ public final class FileCache implements Closeable {
     private static final int BARE = 1 << 31;
 
     private static final int ENTRIES_PER_BLOCK = 4096;
+    private static final int USUAL_BLOCK_BYTES = 2 << 20;
     private static final int MAX_BLOCK_BYTES = 64 << 20;
     private static final int FINGERPRINT_BYTES = 16;
     private static final int CHUNK_BYTES = ChunkId.BYTES + Reference.KEY_BYTES + FINGERPRINT_BYTES;
@@ -280,6 +282,12 @@ public final class FileCache implements Closeable {
         return found;
     }
 
+    /** Whether the heap has so many bytes, and a tenth of itself for the files that are then read. */
+    private static boolean hasRoom(long bytes) {
+        long enough = bytes + Runtime.getRuntime().maxMemory() / 10;
+        return bytes < SMALL_READ_BYTES || Headroom.HEAP.spare(enough) >= enough;
+    }
+
     /** A file name as a key of a map. */
     @SuppressWarnings("ArrayRecordComponent")
     public record Name(byte[] bytes) {
@@ -300,6 +308,11 @@ public final class FileCache implements Closeable {
         int crc = head.getInt();
         if (length < 8 || length > MAX_BLOCK_BYTES) {
             throw new IOException("damaged block of the file cache (length)");
+        }
+        // Its bytes, and twice that when they are read. Names of one file, which had shared a list,
+        // get one each.
+        if (!hasRoom(3L * length)) {
+            throw new IOException("no memory for more of the file cache");
         }
         byte[] bytes = read(file, offset + 8, length);
         ByteBuffer payload = ByteBuffer.wrap(bytes);
@@ -472,12 +485,13 @@ public final class FileCache implements Closeable {
                 length += FILE_BYTES + known.name().length + 16L * known.holes().size();
                 length += (long) CHUNK_BYTES * known.content().size();
             }
-            if (length > MAX_BLOCK_BYTES) {
-                if (files.size() > 1) {
-                    block(folder, files.subList(0, files.size() / 2));
-                    block(folder, files.subList(files.size() / 2, files.size()));
-                }
-                return; // a single file of two million chunks: read it again next time
+            if (length > USUAL_BLOCK_BYTES && files.size() > 1) {
+                block(folder, files.subList(0, files.size() / 2));
+                block(folder, files.subList(files.size() / 2, files.size()));
+                return;
+            }
+            if (length > MAX_BLOCK_BYTES || !hasRoom(length)) {
+                return; // a single file of a million chunks: read it again next time
             }
             ByteBuffer data = ByteBuffer.allocate((int) length);
             data.putInt(folder.length).put(folder).putInt(files.size());

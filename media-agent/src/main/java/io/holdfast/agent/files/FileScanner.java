@@ -21,6 +21,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,10 @@ import org.jspecify.annotations.Nullable;
 public final class FileScanner {
     static final String ACCESS_ACL = "system.posix_acl_access";
     static final String DEFAULT_ACL = "system.posix_acl_default";
+
+    /** Whose names are remembered; each file of a thief's tree may have another one. */
+    private static final int MOST_OWNERS = 50_000;
+
     private static final int MOST_XATTR_BYTES = 1 << 20;
     private static final Set<String> KERNEL_FILE_SYSTEMS =
             Set.of(
@@ -264,9 +269,9 @@ public final class FileScanner {
     }
 
     /** The names in an open folder, {@link #sorted}. */
-    List<byte[]> list(int folder, byte[] path) throws IOException {
+    List<byte[]> list(int folder, byte[] path, Predicate<byte[]> fits) throws IOException {
         try {
-            return sorted(Posix.list(folder, path));
+            return sorted(Posix.list(folder, path, fits));
         } catch (Posix.Failure e) {
             throw asOfTheJdk(e, path);
         }
@@ -427,6 +432,9 @@ public final class FileScanner {
             name = name(id, path(folder, file), number, key);
             if (name == null) {
                 return "";
+            }
+            if (known.size() >= MOST_OWNERS) {
+                known.clear();
             }
             known.put(id, name);
         }

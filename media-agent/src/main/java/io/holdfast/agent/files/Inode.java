@@ -7,6 +7,10 @@ import org.jspecify.annotations.Nullable;
 /** A file with several names: one of them reads it, the others wait for that. */
 final class Inode {
     final int number;
+
+    /** See {@link Inodes#weigh}, for which alone it is. */
+    long moreBytes;
+
     private @Nullable FileContent content;
     private boolean claimed;
     private boolean counted;

@@ -19,6 +19,7 @@ final class Inodes {
     private long[] devices = new long[64];
     private long[] inodes = new long[64];
     private int size;
+    private long moreBytes;
 
     /** Keeps content in a fifth of the heap. */
     Inodes() {
@@ -49,10 +50,23 @@ final class Inodes {
             put(number, device, inode);
         }
         Inode found = kept.computeIfAbsent(number, n -> new Inode(n, met));
-        if (kept.size() > mostKept) {
-            kept.pollFirstEntry();
-        }
+        forgetOldest();
         return found;
+    }
+
+    /** Says what the content of a file takes beyond that of a small one, in bytes. */
+    synchronized void weigh(Inode inode, long bytes) {
+        if (inode.equals(kept.get(inode.number))) {
+            moreBytes += bytes - inode.moreBytes;
+            inode.moreBytes = bytes;
+            forgetOldest();
+        }
+    }
+
+    private void forgetOldest() {
+        while (kept.size() > 1 && kept.size() + moreBytes / KEPT_BYTES > mostKept) {
+            moreBytes -= kept.pollFirstEntry().getValue().moreBytes;
+        }
     }
 
     private int slotOf(int number) {

@@ -307,12 +307,20 @@ final class Posix {
      * @throws Failure also when they would take half of the memory
      */
     static List<byte[]> list(int folder, byte[] path) throws Failure {
+        return list(folder, path, _ -> true);
+    }
+
+    /** The same; fails with {@code ENOMEM} once a name does not fit. {@code fits} must make no system call. */
+    static List<byte[]> list(int folder, byte[] path, Predicate<byte[]> fits) throws Failure {
         List<byte[]> names = new ArrayList<>();
         long[] room = {Runtime.getRuntime().maxMemory() / 2};
         eachName(
                 folder,
                 path,
-                name -> names.add(name) && (room[0] -= Slices.NAME_BYTES + name.length) >= 0);
+                name -> {
+                    room[0] = fits.test(name) ? room[0] - Slices.NAME_BYTES - name.length : -1;
+                    return room[0] >= 0 && names.add(name);
+                });
         if (room[0] < 0) {
             throw new Failure("take the names of all files in memory in", path, ENOMEM);
         }

@@ -34,8 +34,12 @@ final class SourceFolder implements PartPieces.Unfinished {
     /** Its manifest nodes in the last backup, where the storage has them all. */
     FileCache.@Nullable Known nodesBefore;
 
-    /** The memory that the entries take. */
+    /** The memory that its names take, and its entries if they are plain. */
     long bytes;
+
+    // What it holds in all, and those above it when it began; for FolderMemory alone.
+    long held;
+    long heldAbove;
 
     /** Of the several sources, the one that the folder is in; -1 above them. */
     final int source;

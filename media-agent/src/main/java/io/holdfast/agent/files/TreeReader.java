@@ -54,6 +54,9 @@ final class TreeReader implements PieceWriter.Source {
     /** What an entry of a folder takes in memory until the folder is complete, without its name. */
     private static final int ENTRY_BYTES = 500;
 
+    private static final String NO_MEMORY =
+            "this agent has no memory for more in one folder. Give it more: -Xmx in HOLDFAST_JAVA_OPTS";
+
     private static final int MOST_HALF_RESTORED = 20;
     private static final byte[] TOP = {};
 
@@ -70,6 +73,7 @@ final class TreeReader implements PieceWriter.Source {
     private final Include sources;
     private final Mounts mounts;
     private final ReadQueue queue;
+    private final FolderMemory memory;
     private final Inodes inodes = new Inodes();
     private final boolean seesAllAttributes = Posix.isRoot();
     private volatile @Nullable ManifestEntry top;
@@ -104,6 +108,7 @@ final class TreeReader implements PieceWriter.Source {
         this.sources = new Include(spec.sources().stream().map(TargetFolders::utf8).toList());
         this.counts = new SourceCounts(sources, spec.sources().size());
         this.mounts = new Mounts(spec.source(), spec.mounted());
+        this.memory = new FolderMemory(hook::spareBytes, hook.entryBytes() / 50);
         this.queue = new ReadQueue(spec.job(), monitor);
     }
 
@@ -229,6 +234,21 @@ final class TreeReader implements PieceWriter.Source {
         queue.end();
     }
 
+    /** Gives a folder an entry. False when that is more than a plain one, and left out for lack of memory. */
+    private boolean add(SourceFolder folder, ManifestEntry entry) {
+        long more = FolderMemory.beyondPlain(entry);
+        if (more > 0) {
+            if (!memory.hasRoom(folder)) {
+                monitor.leaveOut(
+                        PathBytes.join(folder.path(), entry.name()), "left out: " + NO_MEMORY);
+                return false;
+            }
+            memory.add(folder, more);
+        }
+        folder.add(entry);
+        return true;
+    }
+
     private void count(SourceFolder folder, byte[] name) {
         fileCount.increment();
         monitor.countFile();
@@ -261,13 +281,14 @@ final class TreeReader implements PieceWriter.Source {
         @Override
         public void folder(SourceFolder folder) throws IOException {
             byte[] path = folder.path();
+            memory.begin(folder);
             if (!folder.slice.isEmpty()) {
                 entries(folder, path, folder.slice);
                 return;
             }
             List<byte[]> found;
             try {
-                found = scanner.list(open(path), path);
+                found = scanner.list(open(path), path, name -> fits(folder, name));
             } catch (NoSuchFileException e) {
                 if (folder.parent == null) {
                     throw new JobFailed("Source " + source + " vanished during the backup");
@@ -326,6 +347,11 @@ final class TreeReader implements PieceWriter.Source {
             entries(folder, path, found);
         }
 
+        private boolean fits(SourceFolder folder, byte[] name) {
+            memory.add(folder, Slices.NAME_BYTES + name.length);
+            return memory.hasRoom(folder);
+        }
+
         private void entries(SourceFolder folder, byte[] path, List<byte[]> found)
                 throws IOException {
             Map<FileCache.Name, FileCache.Known> known =
@@ -337,20 +363,17 @@ final class TreeReader implements PieceWriter.Source {
             for (byte[] name : found) {
                 monitor.checkCancelled();
                 long bytes = ENTRY_BYTES;
-                if (folder.bytes + bytes > hook.entryBytes()
+                if (!memory.admits(folder)
+                        || folder.bytes + bytes > hook.entryBytes()
                         || entryBytes.get() + bytes > hook.entryBytes()
                                 && folder.bytes > hook.entryBytes() / 4) {
                     monitor.leaveOut(
                             path,
-                            found.size()
-                                    - done
-                                    + " of the "
-                                    + found.size()
-                                    + " files and folders in it are left out: this agent has no"
-                                    + " memory for more in one folder. Give it more: -Xmx in"
-                                    + " HOLDFAST_JAVA_OPTS");
+                            "%d of the %d files and folders in it are left out: %s"
+                                    .formatted(found.size() - done, found.size(), NO_MEMORY));
                     break;
                 }
+                memory.add(folder, bytes);
                 entryBytes.addAndGet(bytes);
                 folder.bytes += bytes;
                 entry(folder, path, name, known);
@@ -472,15 +495,17 @@ final class TreeReader implements PieceWriter.Source {
             boolean device =
                     type == ManifestEntry.Type.CHARACTER_DEVICE
                             || type == ManifestEntry.Type.BLOCK_DEVICE;
-            folder.add(
+            ManifestEntry entry =
                     ManifestEntry.special(
                             name,
                             type,
                             attributes(folder, name, stat, 0, false),
                             target,
                             stat.links() > 1 ? inodes.of(stat).number : 0,
-                            device ? stat.special() : 0));
-            count(folder, name);
+                            device ? stat.special() : 0);
+            if (add(folder, entry)) {
+                count(folder, name);
+            }
         }
 
         private void plainFile(
@@ -595,6 +620,11 @@ final class TreeReader implements PieceWriter.Source {
 
         private void file(UnreadFile file, FileContent content) {
             Inode inode = file.inode();
+            if (inode != null) {
+                inodes.weigh(
+                        inode,
+                        FolderMemory.ofContent(content.chunks().size(), content.holes().size()));
+            }
             file(
                     file.folder(),
                     file.name(),
@@ -611,7 +641,7 @@ final class TreeReader implements PieceWriter.Source {
          */
         void file(SourceFolder folder, byte[] name, byte[] entry, int inode, FileContent content) {
             FileScanner.Stat stat = content.stat();
-            folder.add(
+            ManifestEntry file =
                     ManifestEntry.file(
                             entry,
                             attributes(folder, name, stat, content.flags(), content.bare()),
@@ -619,7 +649,10 @@ final class TreeReader implements PieceWriter.Source {
                             inode,
                             content.holes(),
                             content.chunks().stream().map(KnownChunk::reference).toList(),
-                            content.place().offset()));
+                            content.place().offset());
+            if (!add(folder, file)) {
+                return;
+            }
             count(folder, name);
             if (content.cacheable()) {
                 folder.remember(
@@ -649,6 +682,7 @@ final class TreeReader implements PieceWriter.Source {
             while (at != null && at.pending.decrementAndGet() == 0) {
                 write(at);
                 entryBytes.addAndGet(-at.bytes);
+                memory.end(at);
                 at = at.parent;
             }
         }
@@ -665,7 +699,7 @@ final class TreeReader implements PieceWriter.Source {
                 top = entryOf(folder, node);
                 queue.end();
             } else if (folder.slice.isEmpty()) {
-                above.add(entryOf(folder, node));
+                var _ = add(above, entryOf(folder, node));
             } else if (!entries.isEmpty()) {
                 above.add(
                         new ManifestWriter.Slice(node, entries.size(), entries.getFirst().name()));

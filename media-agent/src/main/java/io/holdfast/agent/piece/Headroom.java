@@ -7,9 +7,9 @@ import java.util.function.LongSupplier;
  * own bound, but a thief's piece can fill all of them at once, with entries that take more than anybody has reckoned. So this
  * measures the heap. Thread-safe.
  */
-final class Headroom {
+public final class Headroom {
     /** That of this process. */
-    static final Headroom HEAP =
+    public static final Headroom HEAP =
             new Headroom(
                     Runtime.getRuntime().maxMemory(),
                     () -> Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory(),
@@ -49,6 +49,19 @@ final class Headroom {
                                 .formatted(most >> 20));
             }
         }
+    }
+
+    /**
+     * How many bytes a backup may still take, up to fifteen sixteenths of the heap; perhaps less than none.
+     *
+     * @param enough where so many are spare in spite of the garbage, that is not collected
+     */
+    public synchronized long spare(long enough) {
+        long limit = most / 16 * 15;
+        if (limit - used.getAsLong() < enough) {
+            collect.run();
+        }
+        return limit - used.getAsLong();
     }
 
     private boolean fits(long bytes, int tenths) {

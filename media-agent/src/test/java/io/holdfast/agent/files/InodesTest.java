@@ -25,6 +25,17 @@ class InodesTest {
     }
 
     @Test
+    void largeContentIsForgottenSooner() {
+        Inode large = inodes.of(1, 5);
+        inodes.weigh(large, 1 << 20);
+        assertThat(inodes.of(1, 5)).isSameAs(large);
+
+        var _ = inodes.of(1, 6);
+
+        assertThat(inodes.of(1, 5)).isNotSameAs(large);
+    }
+
+    @Test
     void anOldFileIsReadAgainButCountedOnce() {
         FileContent content =
                 new FileContent(null, 0, true, 1, List.of(), List.of(), Bundle.Place.NONE, true);

@@ -131,6 +131,43 @@ class SourcesTest {
         assertThat(restored(backup)).contains("home/ada/a", "homes/c", "top");
     }
 
+    /** Each of these folders is small, and so is their number of entries. */
+    @Test
+    void heavyFoldersInEachOtherCostNoOtherItsFiles() throws Exception {
+        Path folder = source.resolve("etc");
+        for (int depth = 0; depth < 20; depth++) {
+            folder = Files.createDirectory(folder.resolve("z"));
+            for (int i = 0; i < 5; i++) {
+                Files.createSymbolicLink(folder.resolve("l" + i), Path.of("x".repeat(4000)));
+            }
+        }
+        BackupJob.Result backup = jobs.backup(source, false, withSpare(50_000));
+
+        assertThat(backup.leftOut()).isPositive();
+        assertThat(backup.files()).isBetween(20L, 60L);
+        assertThat(jobs.log).allMatch(line -> line.startsWith("WARNING etc/z/"));
+        assertThat(restored(backup)).contains("etc/hosts", "home/ada/a", "homes/c", "top");
+        assertThatThrownBy(() -> jobs.backup(source, false, withSpare(-1)))
+                .hasMessageContaining("memory is full");
+    }
+
+    private static BackupJob.Hook withSpare(long bytes) {
+        return new BackupJob.Hook() {
+            @Override
+            public void beforeRead(Path path) {}
+
+            @Override
+            public long entryBytes() {
+                return 250_000;
+            }
+
+            @Override
+            public long spareBytes(long enough) {
+                return bytes;
+            }
+        };
+    }
+
     @Test
     void theLastPatternThatFitsDecides() throws Exception {
         jobs.rules = FileScanner.Rules.of(List.of("home/*", "!ada", "hosts"));
