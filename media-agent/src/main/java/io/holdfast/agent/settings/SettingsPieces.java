@@ -25,10 +25,12 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.TagRule;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.security.SecureRandom;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 
@@ -170,7 +172,7 @@ public final class SettingsPieces {
     /**
      * Opens a piece.
      *
-     * @throws IOException when the key does not open it, or it holds no settings
+     * @throws IOException when the key does not open it, or it holds no settings of its own tag
      */
     public static SettingsDocument open(SettingsPiece piece, PieceKey key) throws IOException {
         PieceHeader header = requireWhole(piece);
@@ -181,7 +183,16 @@ public final class SettingsPieces {
             if (file.content().size() != 1) {
                 throw new StoreException.Corrupt("The piece holds no settings");
             }
-            return document(opener.data(file.content().getFirst(), piece.getData().toByteArray()));
+            SettingsDocument document =
+                    document(opener.data(file.content().getFirst(), piece.getData().toByteArray()));
+            // The header's tag chooses who gets it, and the document's is what an operator has
+            // seen.
+            if (!document.getTag().equals(header.record().optional().get(TagRule.FIELD))) {
+                throw new StoreException.Corrupt("Its settings have another tag than its header");
+            }
+            return document;
+        } catch (UncheckedIOException e) {
+            throw Objects.requireNonNull(e.getCause());
         } catch (WrongKey e) {
             throw new IOException("This device cannot open " + e.getMessage(), e);
         }

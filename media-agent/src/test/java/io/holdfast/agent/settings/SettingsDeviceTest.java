@@ -292,6 +292,25 @@ class SettingsDeviceTest {
                 .hasMessageContaining("This device is client");
     }
 
+    /** A group would be given it as before, and devices of another kind with it. */
+    @Test
+    void aHeaderWithAnotherTagThanItsSettingsIsRefused() throws Exception {
+        SettingsPiece good = house.piece();
+        CatalogRecord record = header(good).record();
+        PieceHeader lying =
+                PieceHeader.seal(
+                        record.with(record.sizeBytes(), Map.of("tag", "Doorlock")),
+                        house.id,
+                        false,
+                        Chunking.DEFAULT,
+                        root(good),
+                        house.keys);
+        SettingsPiece sent = good.toBuilder().setHeader(ByteString.copyFrom(lying.frame())).build();
+
+        assertThatThrownBy(() -> SettingsPieces.open(sent, piece -> piece.open(house.keys)))
+                .hasMessageContaining("another tag");
+    }
+
     /** The steps of SETTINGS.md, with none of the product's code, on the largest settings there may be. */
     @Test
     void aFirmwareOpensAnOrderWithWhatItsTlsHas() throws Exception {
