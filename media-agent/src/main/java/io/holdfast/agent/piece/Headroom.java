@@ -52,12 +52,13 @@ public final class Headroom {
     }
 
     /**
-     * How many bytes a backup may still take, up to fifteen sixteenths of the heap; perhaps less than none.
+     * How many bytes a backup may still take, up to thirteen sixteenths of the heap; perhaps less than none. The rest is for
+     * nodes that are being written and sent.
      *
      * @param enough where so many are spare in spite of the garbage, that is not collected
      */
     public synchronized long spare(long enough) {
-        long limit = most / 16 * 15;
+        long limit = most / 16 * 13;
         if (limit - used.getAsLong() < enough) {
             collect.run();
         }
