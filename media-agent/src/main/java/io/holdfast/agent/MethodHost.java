@@ -10,4 +10,7 @@ import java.time.InstantSource;
  * @param dataDir the agent's folder; a method may keep a folder of its own there
  * @param workers threads of a job
  */
-public record MethodHost(String version, Path dataDir, int workers, InstantSource clock) {}
+public record MethodHost(String version, Path dataDir, int workers, InstantSource clock) {
+    /** The system property that a child process has: the id of its agent's process. */
+    public static final String AGENT_PID = "holdfast.agent.pid";
+}

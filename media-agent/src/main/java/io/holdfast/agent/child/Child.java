@@ -1,5 +1,6 @@
 package io.holdfast.agent.child;
 
+import io.holdfast.agent.MethodHost;
 import io.holdfast.agent.files.ListJob;
 import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.agent.piece.JobFailed;
@@ -67,6 +68,7 @@ final class Child implements AutoCloseable {
                         "-XX:+DisplayVMOutputToStderr",
                         "--enable-native-access=ALL-UNNAMED",
                         "--sun-misc-unsafe-memory-access=allow",
+                        "-D" + MethodHost.AGENT_PID + "=" + ProcessHandle.current().pid(),
                         "-cp",
                         System.getProperty("java.class.path", ""),
                         ChildMain.class.getName()));

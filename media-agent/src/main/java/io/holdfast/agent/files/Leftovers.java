@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.MethodHost;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Optional;
@@ -9,7 +10,7 @@ import java.util.regex.Pattern;
 /**
  * What a restore leaves in its target when its agent is killed: files that are not whole, under names of its own. The
  * next restore into the folder removes them. It tells them from those of a restore that still runs by their time: that
- * one has begun after this process.
+ * one has begun after this agent.
  */
 final class Leftovers {
     /** In one folder. A killed restore leaves a few; a thief's piece can have millions of such names. */
@@ -20,9 +21,11 @@ final class Leftovers {
             Pattern.compile(
                     Pattern.quote(BEFORE) + "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-\\d+");
 
-    /** Before any restore of this process. Linux says the start to a second, and a supervisor starts an agent at once. */
+    /** Before any restore of this agent, or of its children. Linux says the start to a second, and a supervisor starts an agent at once. */
     private static final Optional<Instant> BEGAN =
-            ProcessHandle.current().info().startInstant().map(began -> began.plusSeconds(2));
+            ProcessHandle.of(Long.getLong(MethodHost.AGENT_PID, ProcessHandle.current().pid()))
+                    .flatMap(agent -> agent.info().startInstant())
+                    .map(began -> began.plusSeconds(2));
 
     private Leftovers() {}
 

@@ -14,6 +14,7 @@ import io.holdfast.agent.proto.v1.ListEntry;
 import io.holdfast.agent.proto.v1.ListOrder;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.FileAttributes;
@@ -175,6 +176,17 @@ class ChildrenTest {
 
         assertThat(done.getState()).as(done.getMessage()).isEqualTo(Outcome.State.COMPLETED);
         assertThat(done.getTotals().getPhase()).isEqualTo("program");
+    }
+
+    @Test
+    void whatAnotherRestoreIsWritingStays() throws IOException {
+        Path target = Files.createDirectory(dir.resolve("out"));
+        Path unfinished = Files.createFile(target.resolve(".holdfast-" + UUID.randomUUID() + "-1"));
+        JobOrder.Builder order = granted(target);
+        order.getRestoreBuilder().addInclude("deep").setOverwrite(RestoreOrder.Overwrite.ALWAYS);
+
+        assertThat(fixture.run(order.build()).outcome.getFilesTotal()).isEqualTo(1);
+        assertThat(unfinished).exists();
     }
 
     @Test
