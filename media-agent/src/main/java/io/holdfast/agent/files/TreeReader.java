@@ -49,6 +49,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A file is not read when the {@link FileCache} knows it with the same size, times, inode and
  * device. A file whose inode changed less than two seconds before it was looked at is never put into
  * the cache: a second change within the granularity of its time stamps would not show.
+ *
+ * <p>Longer than 700 lines because a worker's steps, from listing a folder to writing its node, share all of the reader's state.
  */
 final class TreeReader implements PieceWriter.Source {
     /** What an entry of a folder takes in memory until the folder is complete, without its name. */
