@@ -4,24 +4,30 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.PriorityQueue;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 /**
  * What the {@link BucketMover} has to do, by pack. All of it follows from the files of the store, and is made anew of
- * them at each opening. A pack with nothing to do takes no memory here. Thread-safe.
+ * them at each opening. A pack with nothing to do takes four bytes here. Thread-safe.
  */
 final class Backlog {
+    private static final int BLOCK_BYTES = 4096;
+
     /** Packs that are written to, and since when. */
     private final Map<Integer, Instant> open = new HashMap<>();
 
@@ -38,6 +44,11 @@ final class Backlog {
     private final BitSet lost = new BitSet();
     private final Semaphore news = new Semaphore(0);
     private final InstantSource clock;
+
+    /** By pack, the blocks that its manifests take on the disk once its chunks have left; and their sum. */
+    private int[] staying = new int[0];
+
+    private long stayingBlocks;
     private long storedBytes;
     private long horizon;
     private int highestSent;
@@ -77,11 +88,18 @@ final class Backlog {
             unsent.put(map.pack, map.length);
         }
         cached.compute(map.pack, (_, _) -> map.cached ? map.here.bytes() : null);
+        stays(map.pack, sent && !map.cached ? map.here.blocks(BLOCK_BYTES) : 0);
         set(untold, map, sent && !map.told);
         set(unlocked, map, sent && map.told && map.locked < map.until);
         set(wasteful, map, map.isWorthRewriting());
         set(unpunched, map, !map.punched);
         news.release();
+    }
+
+    private void stays(int pack, int blocks) {
+        staying = pack < staying.length ? staying : Arrays.copyOf(staying, pack + 1 + pack / 4);
+        stayingBlocks += blocks - staying[pack];
+        staying[pack] = blocks;
     }
 
     private static void set(Collection<Integer> packs, PackMap map, boolean member) {
@@ -178,6 +196,23 @@ final class Backlog {
             }
         }
         return beyond.reversed();
+    }
+
+    /** None while manifests take so many bytes at most. Else the packs with most of them, without which a fifth of that is free. */
+    synchronized List<Integer> stayingBeyond(long bytes) {
+        long most = bytes / BLOCK_BYTES;
+        if (stayingBlocks <= most) {
+            return List.of();
+        }
+        PriorityQueue<Integer> heaviest =
+                new PriorityQueue<>(Comparator.comparingInt(pack -> -staying[pack]));
+        IntStream.range(0, staying.length).filter(pack -> staying[pack] > 1).forEach(heaviest::add);
+        List<Integer> beyond = new ArrayList<>();
+        for (long rest = stayingBlocks; rest > most - most / 5 && !heaviest.isEmpty(); ) {
+            beyond.add(heaviest.remove());
+            rest -= staying[beyond.getLast()];
+        }
+        return beyond;
     }
 
     synchronized long storedBytes() {

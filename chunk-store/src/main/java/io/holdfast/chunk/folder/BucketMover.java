@@ -428,26 +428,42 @@ public final class BucketMover {
                 });
     }
 
-    /** Gives the disk back that chunks take which the bucket has; all of it when less than a fifth is free. */
     private void makeRoom() throws IOException {
-        boolean tight = fileStore.getUsableSpace() < fileStore.getTotalSpace() / 5;
+        makeRoom(fileStore.getUsableSpace(), fileStore.getTotalSpace());
+    }
+
+    /**
+     * Gives the disk back that chunks take which the bucket has; all of it when less than a fifth is free. Manifests stay, up to
+     * half of the disk: that a frame is one is only its sender's word.
+     */
+    void makeRoom(long freeBytes, long diskBytes) throws IOException {
+        boolean tight = freeBytes < diskBytes / 5;
         for (int pack : backlog.cachedBeyond(tight ? 0 : home.settings.cacheBytes())) {
-            if (claim.sent() < pack) {
-                save(claim.havingSent(backlog.highestSent()));
-            }
-            Stretches manifests =
-                    frames(pack, home.index(pack), kind -> kind != FrameKind.DATA)
-                            .orElse(Stretches.NONE);
-            maps.update(
-                    pack,
-                    map -> {
-                        map.here = map.here.and(manifests);
-                        map.cached = false;
-                        map.punched = false;
-                    });
+            keepHere(pack, kind -> kind != FrameKind.DATA);
+        }
+        for (int pack : backlog.stayingBeyond(diskBytes / 2)) {
+            keepHere(pack, kind -> kind == FrameKind.PIECE);
         }
         for (int pack : backlog.unpunched()) {
             home.punch(pack);
+        }
+    }
+
+    /** Leaves the other frames of a pack to the bucket. */
+    private void keepHere(int pack, Predicate<FrameKind> kinds) throws IOException {
+        if (claim.sent() < pack) {
+            save(claim.havingSent(backlog.highestSent()));
+        }
+        Stretches stay = frames(pack, home.index(pack), kinds).orElse(Stretches.NONE);
+        PackMap now = maps.of(pack);
+        if (now.cached || now.here.and(stay).bytes() < now.here.bytes()) {
+            maps.update(
+                    pack,
+                    map -> {
+                        map.here = map.here.and(stay);
+                        map.cached = false;
+                        map.punched = false;
+                    });
         }
     }
 

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * The home of packs that move to a bucket once they are sealed (ADR 23). Every pack keeps its file and its index in
  * the store's folder, and every change is made durable there, without a request. A {@link BucketMover} brings the
  * bucket up to date afterwards, and makes holes of the chunks in the file. So only a read of a chunk ever waits for
- * the bucket: a store opens, takes backups, proves pieces and collects garbage while the bucket is away.
+ * the bucket: a store opens, takes backups, proves pieces and collects garbage while the bucket is away. That ends
+ * where manifests outgrow half of the disk: whatever then needs one that has left fails while the bucket is away.
  *
  * <p>The {@link PackMap} of a pack says which of its bytes are where.
  */

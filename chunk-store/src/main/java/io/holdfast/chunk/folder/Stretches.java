@@ -50,6 +50,18 @@ final class Stretches {
         return before[from.length];
     }
 
+    /** How many blocks of a file they touch. */
+    int blocks(int blockBytes) {
+        long blocks = 0;
+        long end = 0;
+        for (int i = 0; i < from.length; i++) {
+            long first = Math.max(end, from[i] / blockBytes);
+            end = Math.ceilDiv(from[i] + before[i + 1] - before[i], blockBytes);
+            blocks += end - first;
+        }
+        return (int) blocks;
+    }
+
     /** How many of these bytes stand before an offset of the pack: its place in an object. */
     long squeezed(long offset) {
         int i = floor(from, offset);

@@ -189,6 +189,35 @@ class BucketStoreTest {
         }
     }
 
+    /** A thief calls his junk manifests. */
+    @Test
+    void manifestsBeyondHalfOfTheDiskAreLeftToTheBucketTheHeaviestFirst() throws Exception {
+        List<byte[]> junk = new ArrayList<>();
+        put(first);
+        flush();
+        try (Sealer sealer = Samples.sealer()) {
+            for (int i = 0; i < 4; i++) {
+                junk.add(sealer.node(Samples.bytes(i, 500_000), List.of()).frame());
+                store.append(Samples.SESSION, junk.getLast(), 0, junk.getLast().length);
+                store.sync();
+                flush();
+            }
+        }
+        long before = requests();
+        mover().makeRoom(5_000_000, 5_000_000);
+        assertWhole(store, junk);
+        assertThat(requests()).as("while there is room").isEqualTo(before);
+
+        mover().makeRoom(1_000_000, 1_000_000);
+        reopen();
+
+        before = requests();
+        assertWhole(store, first.subList(30, first.size()));
+        assertThat(requests()).as("for honest manifests").isEqualTo(before);
+        assertWhole(store, junk);
+        assertThat(requests()).isGreaterThanOrEqualTo(before + junk.size());
+    }
+
     @Test
     void anIdleStoreAsksNothing() throws Exception {
         put(first);
