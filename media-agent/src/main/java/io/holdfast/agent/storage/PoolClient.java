@@ -335,6 +335,11 @@ public final class PoolClient implements Storage {
                 all.stream().mapToLong(StoreStatus::spareBytes).min().orElse(0),
                 all.stream().mapToLong(StoreStatus::spareFrames).min().orElse(0),
                 all.stream().mapToLong(StoreStatus::usualDayBytes).sum(),
+                all.stream()
+                        .flatMap(member -> member.sentLately().entrySet().stream())
+                        .collect(
+                                Collectors.toMap(
+                                        Map.Entry::getKey, Map.Entry::getValue, Long::sum)),
                 LogPosition.START);
     }
 }

@@ -384,6 +384,7 @@ public final class StorageClient implements Storage {
                     reply.hasSpareBytes() ? reply.getSpareBytes() : Long.MAX_VALUE,
                     reply.hasSpareFrames() ? reply.getSpareFrames() : Long.MAX_VALUE,
                     reply.getUsualDayBytes(),
+                    reply.getSentLatelyMap(),
                     new LogPosition(reply.getEndPack(), reply.getEndOffset()));
         } catch (FormatException e) {
             throw new RemoteException.Unknown("The storage's answer is malformed", e);

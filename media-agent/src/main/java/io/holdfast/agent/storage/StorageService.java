@@ -487,6 +487,9 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                             reply.setSpareBytes(Share.spareBytes(usage))
                                     .setSpareFrames(Share.spareFrames(usage));
                         }
+                        for (Shares.Sender sender : sessions.shares.most()) {
+                            reply.putSentLately(sender.client(), sender.lately());
+                        }
                         return reply.setStoreIncarnation(Wire.bytes(store.incarnation()))
                                 .setFrames(usage.frames())
                                 .setFrameBytes(usage.frameBytes())

@@ -1,6 +1,7 @@
 package io.holdfast.agent.storage;
 
 import io.holdfast.chunk.LogPosition;
+import java.util.Map;
 import java.util.UUID;
 
 /**
@@ -16,6 +17,7 @@ import java.util.UUID;
  * @param spareBytes what each member of a pool has beyond the room that any client must leave; no bound where there is no pool
  * @param spareFrames the same of its index
  * @param usualDayBytes what its clients send on a usual day; 0 where that is not known
+ * @param sentLately bytes within two days, by client id, of the few that have sent it most
  * @param end of the durable log
  */
 public record StoreStatus(
@@ -29,4 +31,5 @@ public record StoreStatus(
         long spareBytes,
         long spareFrames,
         long usualDayBytes,
+        Map<String, Long> sentLately,
         LogPosition end) {}

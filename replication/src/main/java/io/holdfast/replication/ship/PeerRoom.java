@@ -15,7 +15,8 @@ import java.util.function.LongSupplier;
  * Shares out the last room on the peer's disk, as a storage does among its agents. That disk may be the smaller one, and one
  * client could fill it long before its own storage refuses it. The log's order knows no clients, so it has one {@link Share}, and
  * stops early: a backlog leaves as much as it is long, up to the room that all clients need until a flood can be deleted, however long it
- * waits. In the rest, complete backups go on ({@link Overtaker}), each client with a share of its own.
+ * waits. In the rest, complete backups go on ({@link Overtaker}), each client with a share of its own. What a client
+ * has lately sent to the peer itself counts for that share, so a failover gives it no second one.
  *
  * <p>A pool at the active site gets only what its fullest member can spare. A client there may send one member's chunks to
  * another; they come here, and would go back to their owner at nobody's cost, into the room that is kept for the other clients.
@@ -41,6 +42,10 @@ final class PeerRoom {
     private long spareFrames;
     private long diskBytes;
     private long usualThere;
+    private Map<String, Long> sentThere = Map.of();
+
+    /** How much of that each share has counted. */
+    private final Map<UUID, Long> counted = new HashMap<>();
 
     /** Bytes that the log's order has sent since the peer had all of it, and that it has still to offer. */
     private long logSent;
@@ -80,6 +85,7 @@ final class PeerRoom {
         spareFrames = peer.spareFrames();
         diskBytes = peer.diskBytes();
         usualThere = peer.usualDayBytes();
+        sentThere = peer.sentLately();
     }
 
     /** Counts a frame that is about to be sent for a client or the {@link #LOG}; false when it must wait. */
@@ -89,7 +95,13 @@ final class PeerRoom {
         share.at(now);
         boolean isLog = sender.equals(LOG);
         if (!isLog) {
-            share.beside(Math.max(usualThere, clients.usualDayWithout(sender.toString())));
+            String client = sender.toString();
+            share.beside(Math.max(usualThere, clients.usualDayWithout(client)));
+            Long there = sentThere.get(client);
+            if (there != null) {
+                share.sent(0, Math.max(0, there - counted.getOrDefault(sender, 0L)));
+                counted.put(sender, there);
+            }
         }
         long leaves = Math.max(share.leavesBytes(diskBytes), isLog ? logLeaves() : 0);
         // An older program does not tell its disk.

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.agent.storage.StoreStatus;
 import io.holdfast.chunk.LogPosition;
 import java.time.Duration;
+import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -17,6 +18,7 @@ class PeerRoomTest {
     private final PeerRoom room = new PeerRoom(Duration.ofSeconds(10), () -> nanos);
     private long free = 800;
     private long usualThere;
+    private Map<String, Long> sentThere = Map.of();
 
     /** @return how many of so many units the peer is sent today */
     private int aDay(UUID sender, int units) {
@@ -34,6 +36,7 @@ class PeerRoomTest {
                         all,
                         all,
                         usualThere * UNIT,
+                        sentThere,
                         LogPosition.START));
         if (sender.equals(PeerRoom.LOG)) {
             var _ = room.isShortOf((long) units * UNIT);
@@ -71,6 +74,15 @@ class PeerRoomTest {
         for (int day = 0; day < 14; day++) {
             assertThat(aDay(new UUID(7, 7), 10)).isEqualTo(10);
         }
+    }
+
+    @Test
+    void whoHasFloodedThePeerGetsNoSecondShareThroughAFailover() {
+        UUID thief = new UUID(6, 6);
+        sentThere = Map.of(thief.toString(), 700L * UNIT);
+        free = 100;
+        assertThat(aDay(thief, 5_000)).isZero();
+        assertThat(aDay(new UUID(7, 7), 40)).isEqualTo(40);
     }
 
     @Test
