@@ -116,6 +116,7 @@ public final class ChildMain {
         if (what.getOrder().hasTold()) {
             monitor.allow(what.getOrder().getTold());
         }
+        monitor.allowRoom(what.getRoom());
         Method method = method(what);
         Identifier output = Identifier.parse(what.getOutput());
         // The method for files knows better: its target may be on a volume.

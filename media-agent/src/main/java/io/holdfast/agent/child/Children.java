@@ -71,6 +71,7 @@ public final class Children {
             monitor.phase("restore");
             ChildTask.Builder task =
                     task(storage, restore.key(), restore.header()).setRestore(what);
+            task.getRestoreBuilder().setRoom(monitor.room());
             try (Child child = new Child(storage, heapBytes)) {
                 Outcome.Builder outcome = child.run(task, monitor, _ -> {});
                 return restore.order().getDryRun()

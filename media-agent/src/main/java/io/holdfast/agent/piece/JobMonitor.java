@@ -103,14 +103,20 @@ public final class JobMonitor {
         allowEntries(10 * told.getFiles() + MORE_ENTRIES);
     }
 
-    /**
-     * Lets a restore take at most so many bytes of its disk, with a block for each file.
-     *
-     * @param watched looked at again and again: folders, links and attributes take room and inodes that no sum foresees
-     */
+    /** Lets a restore take at most so many bytes of its disk, with a block for each file; a lower limit stays. */
+    public void allowRoom(long bytes) {
+        room = Math.min(room, bytes);
+    }
+
+    /** The same, and the disk is looked at again and again: folders, links and attributes take room that no sum foresees. */
     public void allowRoom(long bytes, Disk watched) {
         disk = watched;
-        room = bytes;
+        allowRoom(bytes);
+    }
+
+    /** What {@link #allowRoom} has left it, in bytes. */
+    public long room() {
+        return room;
     }
 
     /** Lets a restore make at most so many files and folders; a lower limit stays. */
