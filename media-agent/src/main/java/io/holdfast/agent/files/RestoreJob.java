@@ -226,6 +226,11 @@ public final class RestoreJob {
         return PathBytes.isSafeName(name) ? name : TargetFolders.utf8("restored");
     }
 
+    /** Whether a piece may bring a name. No backup holds that of an unfinished file: the next one would count as half restored. */
+    static boolean admits(byte[] name, Spec spec) {
+        return PathBytes.isSafeName(name) && !(spec.foreign() && Leftovers.isOne(name));
+    }
+
     /** Whether the target holds nothing that a restore has to respect, not even its own attributes. */
     private boolean isBlank(int target) throws IOException {
         return spec.overwrite() == Overwrite.REFUSE

@@ -139,7 +139,7 @@ public final class RestorePreview {
                 for (ManifestEntry entry : piece.entries(folder.entry())) {
                     monitor.checkCancelled();
                     monitor.entry(entry);
-                    if (!PathBytes.isSafeName(entry.name())) {
+                    if (!RestoreJob.admits(entry.name(), spec)) {
                         monitor.error(
                                 PathBytes.join(folder.at().bytes(), entry.name()),
                                 "would be refused: this is not the name of a file");

@@ -211,7 +211,7 @@ final class TreeWriter {
                 state.checkRunning();
                 monitor.entry(entry);
                 byte[] name = PathBytes.join(path, entry.name());
-                if (!PathBytes.isSafeName(entry.name())) {
+                if (!RestoreJob.admits(entry.name(), spec)) {
                     monitor.error(name, "refused: this is not the name of a file");
                     continue;
                 }
