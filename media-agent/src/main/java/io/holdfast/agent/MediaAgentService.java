@@ -82,7 +82,7 @@ import org.slf4j.LoggerFactory;
  * <p>A job runs in threads of its own and outlives the stream that ordered it. Its outcome is durable
  * before anybody sees it, and stays until it is acknowledged; ordering the same job again attaches to
  * it, or answers its outcome, also after a restart of the agent. At most {@value #RUNNING_JOBS} jobs
- * run at once, further ones wait; beyond {@value #OPEN_JOBS} an order is answered UNAVAILABLE.
+ * run at once, and as many restores of other clients' pieces, which may never end; further ones wait; beyond {@value #OPEN_JOBS} an order is answered UNAVAILABLE.
  *
  * <p>Orders are obeyed only from peers of role {@code node} and in the present epoch; the job then
  * carries the epoch of its order to the storage, which refuses it when it has become stale.
@@ -108,6 +108,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     private final Listener listener;
     private final Map<UUID, AgentJob> jobs = new ConcurrentHashMap<>();
     private final Semaphore running = new Semaphore(RUNNING_JOBS, true);
+    private final Semaphore runningGranted = new Semaphore(RUNNING_JOBS, true);
     private volatile boolean closed;
 
     /**
@@ -355,11 +356,12 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         book.begin(id, HookedBackups.owed(order));
         AgentJob job = new AgentJob(id);
         jobs.put(id, job);
-        Thread.ofPlatform().name("job-" + id).daemon().start(() -> perform(job, work));
+        Semaphore turns = order.getRestore().hasGrant() ? runningGranted : running;
+        Thread.ofPlatform().name("job-" + id).daemon().start(() -> perform(job, work, turns));
         return job;
     }
 
-    private void perform(AgentJob job, Work work) {
+    private void perform(AgentJob job, Work work, Semaphore turns) {
         Outcome.Builder outcome;
         boolean mayRun = false;
         try {
@@ -367,14 +369,14 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 if (job.monitor().isCancelled()) {
                     throw new CancellationException("cancelled before it began");
                 }
-                mayRun = running.tryAcquire(200, TimeUnit.MILLISECONDS);
+                mayRun = turns.tryAcquire(200, TimeUnit.MILLISECONDS);
             }
             outcome = work.perform(job.monitor());
         } catch (Throwable e) {
             outcome = outcomeOf(job, e);
         } finally {
             if (mayRun) {
-                running.release();
+                turns.release();
             }
         }
         Optional<ChunkId> part = job.monitor().partPiece();

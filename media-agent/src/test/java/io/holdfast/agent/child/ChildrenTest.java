@@ -241,6 +241,30 @@ class ChildrenTest {
     }
 
     @Test
+    void endlessGuestsLeaveTheAgentItsOwnTurns() throws Exception {
+        var _ = endless(JobOrder.newBuilder());
+        var _ = endless(JobOrder.newBuilder());
+        while (children().size() < 2) {
+            Thread.sleep(20);
+        }
+
+        assertThat(fixture.backup(source, "full").outcome.getState())
+                .isEqualTo(Outcome.State.COMPLETED);
+        assertThat(children()).hasSize(2);
+    }
+
+    @Test
+    void noGuestPassesForAnInterruptedRestore() throws Exception {
+        String name = ".holdfast-" + UUID.randomUUID() + "-1";
+        forge(writer -> writer.directory(List.of(folder(name, "", writer.directory(List.of())))));
+
+        AgentFixture.Run run = fixture.run(granted(dir.resolve("out")).build());
+
+        assertThat(run.logOf(LogLine.Level.ERROR)).singleElement().asString().contains("refused");
+        assertThat(dir.resolve("out")).isEmptyDirectory();
+    }
+
+    @Test
     void aCancelReachesTheChild() throws Exception {
         JobOrder.Builder order = JobOrder.newBuilder();
         Iterator<JobEvent> events = endless(order);
