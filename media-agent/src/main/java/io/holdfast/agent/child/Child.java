@@ -86,11 +86,11 @@ final class Child implements AutoCloseable {
         try {
             pipe.send(task);
         } catch (IOException e) {
-            throw died();
+            throw died(task);
         }
         Progress before = Progress.getDefaultInstance();
         while (true) {
-            FromChild said = next();
+            FromChild said = next(task);
             switch (said.getWhatCase()) {
                 case READ -> relay.begin(said.getRead());
                 case TAKEN -> relay.taken(said.getTaken());
@@ -112,7 +112,7 @@ final class Child implements AutoCloseable {
         }
     }
 
-    private FromChild next() throws IOException {
+    private FromChild next(ChildTask.Builder task) throws IOException {
         try {
             FromChild said = pipe.receive(FromChild.parser());
             if (startMillis < 0) {
@@ -120,7 +120,7 @@ final class Child implements AutoCloseable {
             }
             return said;
         } catch (EOFException e) {
-            throw died();
+            throw died(task);
         }
     }
 
@@ -140,7 +140,8 @@ final class Child implements AutoCloseable {
                         });
     }
 
-    private JobFailed died() {
+    private JobFailed died(ChildTask.Builder task) {
+        boolean writes = task.hasRestore() && !task.getRestore().getOrder().getDryRun();
         int code = awaitEnd();
         return new JobFailed(
                 (code == OUT_OF_MEMORY
@@ -148,7 +149,9 @@ final class Child implements AutoCloseable {
                                         .formatted(heapBytes >> 20)
                                 : "The process that read this piece has ended with exit code %d; the agent's own log may say why"
                                         .formatted(code))
-                        + ". Whatever it has written stays, also a half-loaded database named holdfast_*");
+                        + (writes
+                                ? ". Whatever it has written stays; of a dump, a half-loaded database named holdfast_*"
+                                : ""));
     }
 
     /** Kills it unless it ends soon. @return its exit code */

@@ -235,7 +235,7 @@ class ChildrenTest {
 
         Outcome outcome = AgentFixture.collect(events).outcome;
         assertThat(outcome.getState()).isEqualTo(Outcome.State.FAILED);
-        assertThat(outcome.getMessage()).contains("exit code 137");
+        assertThat(outcome.getMessage()).contains("exit code 137").doesNotContain("stays");
         assertThat(fixture.backup(source, "full").outcome.getState())
                 .isEqualTo(Outcome.State.COMPLETED);
     }
@@ -279,6 +279,29 @@ class ChildrenTest {
 
         assertThat(AgentFixture.collect(events).outcome.getState())
                 .isEqualTo(Outcome.State.CANCELLED);
+    }
+
+    /** Empty files take nothing of a tmpfs, so no look at the disk stops these. */
+    @Test
+    void anOwnersCopyHasItsRoomInAChildToo() throws Exception {
+        assumeTrue(TestTree.isRoot(), "needs root to mount");
+        for (int i = 0; i < 10_000; i++) {
+            Files.createFile(source.resolve("deep/" + i));
+        }
+        backup = fixture.backupOrder(source, "full").build();
+        made = fixture.run(backup).outcome;
+        Path target = Files.createDirectory(dir.resolve("disk")).resolve("copy");
+        TestTree.sh(dir, "mount -t tmpfs -o size=40m none disk");
+        try {
+            JobOrder.Builder order =
+                    granted(target)
+                            .setOutput(fixture.agentId("WRITE:copy:files", target.toString()));
+
+            assertThat(fixture.run(order.build()).outcome.getMessage()).contains("no space left");
+            assertThat(target).doesNotExist();
+        } finally {
+            TestTree.sh(dir, "umount --lazy disk");
+        }
     }
 
     @Test
