@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>tells the bucket of indexes that a sweep has made shorter, later packs first;
  *   <li>sends sealed packs, oldest first: the bytes, then the map that makes them count;
  *   <li>writes a smaller object for a pack of which a fifth is dropped;
- *   <li>locks what locked pieces need;
+ *   <li>locks what locked pieces need, as far as that is known ({@link LateLocks});
  *   <li>sends the copy of the record ({@link BucketRecord});
  *   <li>deletes what newer objects have replaced, and looks for what is lost ({@link BucketTidy}).
  * </ol>
@@ -62,7 +62,7 @@ public final class BucketMover {
     private final PackMaps maps;
     private final Backlog backlog;
     private final PackWriter writer;
-    private final PieceLocks locks;
+    private final LateLocks locks;
     private final InstantSource clock;
     private final FileStore fileStore;
     private final BucketRecord record;
@@ -93,7 +93,7 @@ public final class BucketMover {
         this.maps = home.maps;
         this.backlog = home.backlog;
         this.writer = writer;
-        this.locks = locks;
+        this.locks = new LateLocks(folder, disk, home, locks);
         this.clock = home.clock;
         this.fileStore = Files.getFileStore(folder);
         this.record = new BucketRecord(folder, home.settings.tail(), clock);
@@ -216,13 +216,14 @@ public final class BucketMover {
             attempt(this::sealTail, failures);
         }
         attempt(this::sendPacks, failures);
+        attempt(() -> locks.goOn(this::need), failures);
         attempt(this::lockPacks, failures);
         attempt(this::sendRecord, failures);
         attempt(this::tidy, failures);
         if (!failures.isEmpty()) {
             throw failures.getFirst();
         }
-        return begun;
+        return begun || !locks.isEmpty();
     }
 
     /** A step that fails, for want of one permission perhaps, holds up no other. */
@@ -331,7 +332,12 @@ public final class BucketMover {
             if (writer.durableEnd().pack() <= pack && writer.failure().isEmpty()) {
                 var _ = writer.sync();
             }
-            locks.find(pack, this::need);
+            if (!locks.find(pack, this::need)) {
+                say.accept(
+                        "A backup in pack "
+                                + pack
+                                + " gets its locks in the bucket late: its manifest has to be read from there");
+            }
         }
         PackMap.Parsed before = withIndex(pack);
         long length = home.bytes(pack);

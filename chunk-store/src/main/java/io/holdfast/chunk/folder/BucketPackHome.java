@@ -151,6 +151,11 @@ final class BucketPackHome implements PackHome {
         }
     }
 
+    @Override
+    public boolean isFar(int pack, long offset, int length) throws IOException {
+        return !isHere(maps.of(pack), offset, length);
+    }
+
     private static boolean isHere(PackMap map, long offset, int length) {
         return !map.isInBucket() || map.here.bytes(offset, offset + length) == length;
     }

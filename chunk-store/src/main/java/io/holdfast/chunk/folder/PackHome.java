@@ -61,6 +61,11 @@ interface PackHome extends Closeable {
      */
     void read(int pack, long offset, byte[] target) throws IOException;
 
+    /** Whether a {@link #read} of these bytes asks a bucket. */
+    default boolean isFar(int pack, long offset, int length) throws IOException {
+        return false;
+    }
+
     /** Lets go of what {@link #read} keeps open, so that later reads see the packs that are there now. */
     void refresh() throws IOException;
 

@@ -9,21 +9,25 @@ import io.holdfast.chunk.gc.FrameSet;
 import io.holdfast.chunk.gc.Waiting;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 
 /**
  * Finds out which packs the locked pieces of a store need, and until when. A lock ends at a round time, up to an
  * eighth of its length and at most a week later than it must. So many backups in a row ask for the same time, and
  * what they share is walked, and locked in the bucket, once for all of them. A walk keeps frames by number,
- * however a client has nested them. For one thread.
+ * however a client has nested them.
+ *
+ * <p>Nodes that only the bucket has take a request each, and a thief chooses how many there are. So no walk reads more than
+ * {@value #FAR_READS} of them at a time. For one thread.
  */
 final class PieceLocks {
     private static final Duration LONGEST_STEP = Duration.ofDays(7);
     private static final int MAX_REMEMBERED = 4;
+    private static final int FAR_READS = 32;
 
     /** Is told of a pack that is needed until a time, in seconds since 1970. */
     interface Needed {
@@ -49,8 +53,22 @@ final class PieceLocks {
         return Math.ceilDiv(Math.ceilDiv(beganMicros, 1_000_000) + lock.toSeconds(), step) * step;
     }
 
-    /** Tells what the pieces in a sealed pack need. A lock counts from the pack's last write, as the collector's does. */
-    void find(int pack, Needed needed) throws IOException {
+    /**
+     * Tells what the pieces in a sealed pack need. A lock counts from the pack's last write, as the collector's does.
+     *
+     * @return false when that was only a part: {@link #walks} has the rest
+     */
+    boolean find(int pack, Needed needed) throws IOException {
+        boolean all = true;
+        for (Walk walk : walks(pack)) {
+            all &= walk.goOn(needed);
+        }
+        return all;
+    }
+
+    /** One for each locked piece in a sealed pack; none has begun. */
+    List<Walk> walks(int pack) throws IOException {
+        List<Walk> walks = new ArrayList<>();
         List<PackIndexFile.Entry> entries =
                 PackIndexFile.parse(home.index(pack), home.indexName(pack))
                         .map(PackIndexFile.Content::entries)
@@ -67,43 +85,74 @@ final class PieceLocks {
             }
             Duration lock = FolderCollector.lock(piece);
             if (!piece.part() && !lock.isZero()) {
-                walk(pack, piece.root(), until(home.writtenMicros(pack), lock), needed);
+                walks.add(new Walk(pack, piece.root(), until(home.writtenMicros(pack), lock)));
             }
         }
+        return walks;
     }
 
-    private void walk(int pack, ChunkId root, long until, Needed needed) throws IOException {
-        FrameSet known = walked.remove(until); // and stays removed when this walk fails
-        FrameSet seen = known == null ? new FrameSet() : known;
-        BitSet packs = new BitSet();
-        packs.set(pack);
-        Waiting waiting = new Waiting();
-        Consumer<ChunkId> reach =
-                id -> {
-                    ChunkIndex.Located at = index.locate(id);
-                    if (at != null && !seen.contains(at.number())) {
-                        packs.set(at.pack());
-                        if (at.kind() == FrameKind.NODE && seen.add(at.number())) {
-                            waiting.add(at.number());
-                        }
-                    }
-                };
-        reach.accept(root);
-        while (!waiting.isEmpty()) {
-            try {
-                byte[] node = reader.read(index.get(waiting.next()).id());
-                Frame.parse(node, 0, node.length).children().forEach(reach);
-            } catch (StoreException.Missing | StoreException.Corrupt e) {
-                // Nobody knows what is below a damaged node: it may be anywhere.
-                home.packs().headSet(pack).forEach(packs::set);
+    /** Through the manifest of one piece. */
+    final class Walk {
+        private final int pack;
+        private final ChunkId root;
+        private final long until;
+        private final FrameSet seen = new FrameSet();
+        private final Waiting waiting = new Waiting();
+        private final BitSet packs = new BitSet();
+        private final BitSet told = new BitSet();
+
+        private Walk(int pack, ChunkId root, long until) {
+            this.pack = pack;
+            this.root = root;
+            this.until = until;
+            packs.set(pack);
+        }
+
+        /** Tells of more packs. After a failure it goes on where it was. @return whether that was all */
+        boolean goOn(Needed needed) throws IOException {
+            FrameSet known = walked.getOrDefault(until, new FrameSet());
+            reach(root, known);
+            for (int far = 0; far < FAR_READS && !waiting.isEmpty(); ) {
+                int number = waiting.next();
+                try {
+                    ChunkIndex.Located at = index.get(number);
+                    far += home.isFar(at.pack(), at.offset(), at.frameBytes()) ? 1 : 0;
+                    byte[] node = reader.read(at.id());
+                    Frame.parse(node, 0, node.length).children().forEach(id -> reach(id, known));
+                } catch (StoreException.Missing | StoreException.Corrupt e) {
+                    // Nobody knows what is below a damaged node: it may be anywhere.
+                    home.packs().headSet(pack).forEach(packs::set);
+                } catch (IOException | RuntimeException e) {
+                    waiting.add(number);
+                    throw e;
+                }
             }
+            packs.andNot(told);
+            for (int one = packs.nextSetBit(0); one >= 0; one = packs.nextSetBit(one + 1)) {
+                needed.until(one, until);
+                told.set(one);
+            }
+            if (!waiting.isEmpty()) {
+                return false;
+            }
+            known.addAll(seen);
+            seen.clear();
+            walked.remove(until);
+            walked.put(until, known);
+            if (walked.size() > MAX_REMEMBERED) {
+                walked.remove(walked.keySet().iterator().next());
+            }
+            return true;
         }
-        for (int one = packs.nextSetBit(0); one >= 0; one = packs.nextSetBit(one + 1)) {
-            needed.until(one, until);
-        }
-        walked.put(until, seen);
-        if (walked.size() > MAX_REMEMBERED) {
-            walked.remove(walked.keySet().iterator().next());
+
+        private void reach(ChunkId id, FrameSet known) {
+            ChunkIndex.Located at = index.locate(id);
+            if (at != null && !known.contains(at.number()) && !seen.contains(at.number())) {
+                packs.set(at.pack());
+                if (at.kind() == FrameKind.NODE && seen.add(at.number())) {
+                    waiting.add(at.number());
+                }
+            }
         }
     }
 }

@@ -7,6 +7,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore.Tailed;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Samples;
 import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.StoreException;
@@ -439,6 +440,39 @@ class BucketStoreTest {
         try (FolderChunkStore again = open(other)) {
             assertWhole(again, kept);
             assertThat(again.holds(Samples.id(second.getLast()))).as("not locked").isFalse();
+        }
+    }
+
+    /** Each node takes a request. */
+    @Test
+    void aManifestThatHasLeftTheDiskHoldsUpNoPackAndIsLockedAllTheSame() throws Exception {
+        put(first);
+        Reference chain = Reference.of(PieceHeader.parse(first.getLast()).root(), new byte[32]);
+        try (Sealer sealer = Samples.sealer()) {
+            for (int i = 0; i < 200; i++) {
+                Sealer.Sealed link = sealer.node(Samples.bytes(i, 2000), List.of(chain.id()));
+                store.append(Samples.SESSION, link.frame(), 0, link.frame().length);
+                chain = link.reference();
+            }
+        }
+        store.sync();
+        flush();
+        mover().makeRoom(0, 0);
+        put(locked(List.of(Samples.piece(chain).frame()), "P30D"));
+        put(second);
+        ahead = ahead.plus(settings.tail());
+
+        while (mover().report().waitingBytes() > 0) {
+            var _ = mover().round();
+        }
+        assertThat(folder.resolve(LateLocks.FILE)).as("the walk goes on").isNotEmptyFile();
+        reopen();
+        drain();
+
+        assertThat(folder.resolve(LateLocks.FILE)).isEmptyFile();
+        assertThat(bucket.items("packs/0000000001")).isNotEmpty();
+        for (Item item : bucket.items("packs/0000000001")) {
+            assertThat(bucket.delete(item.key(), item.version())).isFalse();
         }
     }
 
