@@ -71,6 +71,9 @@ public final class Shipper implements AutoCloseable {
     /** The log waits for a commit at a pool for this part of the time after which a piece is tried again. */
     private static final int COMMITS_A_LOOK = 5;
 
+    /** A single store remembers what it has proven, so few commits take long there. */
+    private static final Duration COMMIT_AT_ONE_STORE = Duration.ofSeconds(5);
+
     /** Which pieces get the peer's room where it does not take all. */
     public enum Claim {
         FIRST,
@@ -181,7 +184,12 @@ public final class Shipper implements AutoCloseable {
                         () -> turns.getAsLong());
         this.room = new PeerRoom(options.retryDamage(), System::nanoTime);
         this.slow =
-                new SlowCommits(options.retryDamage().dividedBy(COMMITS_A_LOOK), System::nanoTime);
+                peer instanceof PoolClient
+                        ? new SlowCommits(
+                                options.retryDamage().dividedBy(COMMITS_A_LOOK),
+                                SlowCommits.AT_A_POOL,
+                                System::nanoTime)
+                        : new SlowCommits(COMMIT_AT_ONE_STORE, 0, System::nanoTime);
         this.client = peer;
         this.thread =
                 Thread.ofPlatform()
@@ -539,15 +547,16 @@ public final class Shipper implements AutoCloseable {
             return session;
         }
 
-        /** A single store remembers what it has proven. */
         @Override
         public Optional<List<ChunkId>> commit(byte[] frame) throws IOException {
-            return client instanceof PoolClient pool
-                    ? slow.commit(
-                            PieceHeader.parse(frame),
-                            session,
-                            () -> pool.commitBeside(session, frame).missing())
-                    : Optional.of(client.commitPiece(session, frame).missing());
+            return slow.commit(
+                    PieceHeader.parse(frame),
+                    session,
+                    () ->
+                            (client instanceof PoolClient pool
+                                            ? pool.commitBeside(session, frame)
+                                            : client.commitPiece(session, frame))
+                                    .missing());
         }
 
         @Override

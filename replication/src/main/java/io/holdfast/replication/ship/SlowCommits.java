@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the log from waiting for a long proof. A pool walks the whole manifest for each commit, and a client makes that as large
- * as it likes. So a commit that takes long goes on beside the log, and until it has ended no other one of that client begins.
- * Nor may many that end just in time hold the log: in the long run it waits for one client for a quarter of its time.
+ * as it likes; a single store may have to read it from a bucket. So a commit that takes long goes on beside the log, and until it has ended no other one of that client begins.
+ * Nor may many that end just in time hold the log: in the long run it waits for one client at a pool for a quarter of its time.
  *
  * <p>Only the shipper's thread comes here.
  */
@@ -39,12 +39,14 @@ final class SlowCommits {
 
     private static final int MOST_ANSWERS = 32;
 
-    private static final int SHARE = 4;
+    /** The log waits for one client at a pool for this part of its time. */
+    static final int AT_A_POOL = 4;
 
     private record Slow(
             ChunkId piece, StorageSession session, CompletableFuture<List<ChunkId>> lacks) {}
 
     private final Duration patience;
+    private final int share;
     private final LongSupplier nanos;
 
     /** By client, when the time that the log has waited for it is made up for. */
@@ -55,8 +57,12 @@ final class SlowCommits {
     /** What the peer lacked of pieces, until they are tried again. That it has one, it says itself. */
     private final SequencedMap<ChunkId, List<ChunkId>> answers = new LinkedHashMap<>();
 
-    /** @param patience how long the log waits for a commit */
-    SlowCommits(Duration patience, LongSupplier nanos) {
+    /**
+     * @param patience how long the log waits for a commit
+     * @param share it waits for one client for this part of its time at most; 0 for no such bound
+     */
+    SlowCommits(Duration patience, int share, LongSupplier nanos) {
+        this.share = share;
         this.nanos = nanos;
         this.patience = patience;
     }
@@ -76,7 +82,7 @@ final class SlowCommits {
         evenAt.values().removeIf(at -> at - began <= 0);
         long even = evenAt.getOrDefault(client, began);
         if (answered != null
-                || even - began > SHARE * patience.toNanos()
+                || even - began > share * patience.toNanos()
                 || byClient.containsKey(client)
                 || byClient.size() >= MOST_SLOW) {
             return Optional.ofNullable(answered);
@@ -109,7 +115,7 @@ final class SlowCommits {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("while a piece was committed");
         } finally {
-            evenAt.put(client, even + SHARE * (nanos.getAsLong() - began));
+            evenAt.put(client, even + share * (nanos.getAsLong() - began));
         }
     }
 

@@ -44,6 +44,7 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -228,6 +229,29 @@ class ShipperTest {
         shipper.start();
         ChunkId header = commit(local, TestFrames.piece(1, 4, 2_000));
         await("the piece", () -> peer.holds(header) && committed(shipper) == 1);
+    }
+
+    /** As when the peer reads a thief's manifest from its bucket. */
+    @Test
+    void anEndlessProofHoldsUpNoOtherClient() throws Exception {
+        TestFrames.Piece his = TestFrames.ofAnother(1, 3);
+        CountDownLatch proven = new CountDownLatch(1);
+        AtomicBoolean isHis = new AtomicBoolean(true);
+        answersInItsPlace(
+                watched(call -> {
+                    if (call.equals("commitPiece") && isHis.getAndSet(false)) {
+                        proven.await();
+                    }
+                }));
+        ChunkId slow = commit(local, his);
+        ChunkId honest = commit(local, TestFrames.piece(2, 3, 1_000));
+        var _ = shipper(local).start();
+        try {
+            await("the honest piece", () -> peer.holds(honest));
+        } finally {
+            proven.countDown();
+        }
+        await("his piece", () -> peer.holds(slow));
     }
 
     @Test
@@ -644,7 +668,7 @@ class ShipperTest {
         Shipper second = shipper(local).start();
         await(
                 "the second request",
-                () -> proofs.get() > 1 || second.status().lastError().contains("still proving"));
+                () -> proofs.get() > 1 || !second.status().unshipped().isEmpty());
         assertThat(proofs).hasValue(1);
         proved.countDown();
         await("the piece", () -> peer.holds(header) && committed(second) == 1);
