@@ -1,9 +1,13 @@
 package io.holdfast.agent.push;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.agent.MethodHost;
+import io.holdfast.agent.files.Spare;
 import io.holdfast.agent.files.TreeRemoval;
 import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.Threads;
 import io.holdfast.agent.stream.Program;
 import io.holdfast.agent.stream.Stored;
 import io.holdfast.agent.stream.StreamMethod;
@@ -21,6 +25,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -39,6 +45,8 @@ final class ProgramMethod implements StreamMethod {
                             "/etc/ssl/certs /etc/ssl/openssl.cnf")
                     .flatMap(line -> Stream.of(line.split(" ")))
                     .toList();
+
+    private static final Duration LOOK = Duration.ofMillis(50);
 
     private final Installed.Unpacked unpacked;
     private final Manifest manifest;
@@ -126,9 +134,33 @@ final class ProgramMethod implements StreamMethod {
                     program ->
                             program.with("HOLDFAST_OVERWRITE", String.valueOf(stored.overwrite()))
                                     .output(stored.monitor(), stored.open(code.stream())),
-                    said -> said.transferTo(OutputStream.nullOutputStream()));
+                    said -> {
+                        if (stored.foreign() && touches.location()) {
+                            awaitWithin(Spare.watch(Path.of(output.location())), said);
+                        } else {
+                            said.transferTo(OutputStream.nullOutputStream());
+                        }
+                    });
             return manifest.title() + " has restored " + output.location();
         };
+    }
+
+    /** Waits for a program's end, and kills it at the reserve of its disk: it can make any number of bytes of a short stream. */
+    private void awaitWithin(JobMonitor.Disk disk, InputStream said) throws IOException {
+        FutureTask<Long> ended =
+                new FutureTask<>(() -> said.transferTo(OutputStream.nullOutputStream()));
+        Thread reading = Thread.ofVirtual().name("program").start(ended);
+        while (reading.isAlive()) {
+            if (disk.isFull(0)) {
+                throw new JobFailed(
+                        manifest.title()
+                                + " was ended: it would fill its disk, of which a reserve is kept. What it has written stays");
+            }
+            Uninterruptibles.joinUninterruptibly(reading, LOOK);
+        }
+        if (ended.state() == Future.State.FAILED) {
+            Threads.rethrow(ended.exceptionNow());
+        }
     }
 
     /** The verb, the location, and those parameters that are the program's own. */

@@ -2,6 +2,7 @@ package io.holdfast.agent.push;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.AgentFixture;
@@ -250,6 +251,26 @@ class PushTest {
         assertThat(failure(backup("x", dir))).contains("the agent's own folder");
         assertThat(failure(backup("x", Files.createSymbolicLink(dir.resolve("link"), source))))
                 .contains("leads through a symlink");
+    }
+
+    @Test
+    void aStrangersStreamEndsAtTheReserveOfTheDisk() throws Exception {
+        assumeTrue(TestTree.isRoot(), "needs root to mount");
+        install(
+                script(
+                        "1.0",
+                        ", \"touches\": {\"location\": true}",
+                        "[ $1 = backup ] && exec echo bomb; head -c 37M /dev/zero > $2/all; exec sleep 600"));
+        JobOrder made = backup("x", source);
+        Path disk = Files.createDirectory(dir.resolve("disk"));
+        JobOrder.Builder order = restore(made, completed(made), "x", disk).toBuilder();
+        order.getRestoreBuilder().setElsewhere(true);
+        TestTree.sh(dir, "mount -t tmpfs -o size=40m none disk");
+        try {
+            assertThat(failure(order.build())).contains("a reserve is kept");
+        } finally {
+            TestTree.sh(dir, "umount --lazy disk");
+        }
     }
 
     @Test
