@@ -84,7 +84,7 @@ public final class FileScanner {
                     "nsfs");
 
     private static final byte[] HERE = {};
-    private static final byte[] CACHE_TAG = TargetFolders.utf8("CACHEDIR.TAG");
+    static final byte[] CACHE_TAG = TargetFolders.utf8("CACHEDIR.TAG");
     private static final byte[] CACHE_SIGNATURE =
             TargetFolders.utf8("Signature: 8a477f597d28d172789f06886806bc55");
 

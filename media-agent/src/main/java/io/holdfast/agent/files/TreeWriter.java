@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
@@ -204,7 +205,8 @@ final class TreeWriter {
         List<Made> below = new ArrayList<>();
         byte[] path = folder.path();
         try {
-            if (folder.existed() && spec.overwrite() != Overwrite.REFUSE) {
+            boolean isShared = folder.existed() && spec.overwrite() != Overwrite.REFUSE;
+            if (isShared) {
                 sweep(path);
             }
             for (ManifestEntry entry : piece.entries(folder.entry())) {
@@ -228,6 +230,13 @@ final class TreeWriter {
                     if (refusal.isPresent()) {
                         monitor.error(name, "refused: " + refusal.get());
                         continue;
+                    }
+                    if (spec.foreign()
+                            && isShared
+                            && Arrays.equals(entry.name(), FileScanner.CACHE_TAG)) {
+                        monitor.warning(
+                                name,
+                                "makes backups with --exclude-caches leave out all of this folder, also what was in it before. Remove it if that is wrong");
                     }
                     other(at, entry);
                     settleWhatIsMuch(); // one folder may hold millions of names of one file

@@ -265,6 +265,22 @@ class ChildrenTest {
     }
 
     @Test
+    void aGuestMakesNoFolderACacheInSilence() throws Exception {
+        Files.createFile(source.resolve("CACHEDIR.TAG"));
+        backup = fixture.backupOrder(source, "full").build();
+        made = fixture.run(backup).outcome;
+        Path target = Files.createDirectory(dir.resolve("out"));
+        Files.createFile(target.resolve("payroll"));
+        JobOrder.Builder order = granted(target);
+        order.getRestoreBuilder().setOverwrite(RestoreOrder.Overwrite.NEVER);
+
+        assertThat(fixture.run(order.build()).logOf(LogLine.Level.WARNING))
+                .singleElement()
+                .asString()
+                .contains("--exclude-caches");
+    }
+
+    @Test
     void aCancelReachesTheChild() throws Exception {
         JobOrder.Builder order = JobOrder.newBuilder();
         Iterator<JobEvent> events = endless(order);
