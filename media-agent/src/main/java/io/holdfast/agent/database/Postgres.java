@@ -2,7 +2,9 @@ package io.holdfast.agent.database;
 
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.Program;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -55,12 +57,22 @@ record Postgres(Server server) {
 
     /** Runs statements in the database {@code postgres}. */
     String sql(JobMonitor monitor, String statements) throws IOException {
+        return psql(KIND).text(monitor, script(statements));
+    }
+
+    /** The same for an answer of any size. The caller closes it. */
+    InputStream answer(JobMonitor monitor, String statements) throws IOException {
         return psql(KIND)
-                .text(
+                .output(
                         monitor,
-                        "SET search_path = pg_catalog; SET client_min_messages = warning;\n"
-                                + statements
-                                + ";\n");
+                        new ByteArrayInputStream(
+                                script(statements).getBytes(StandardCharsets.UTF_8)));
+    }
+
+    private static String script(String statements) {
+        return "SET search_path = pg_catalog; SET client_min_messages = warning;\n"
+                + statements
+                + ";\n";
     }
 
     /** All but the three that every server has. A guest can make its own a template, so that mark excuses none. */

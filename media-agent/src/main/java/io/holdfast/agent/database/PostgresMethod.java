@@ -130,7 +130,9 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
 
     /**
      * Autovacuum computes expressions as the table's owner, who need not log in for that. Those of an index that uses nothing
-     * but the server's own functions are immutable, and stay; those of statistics can be anything. A worker may be at it already,
+     * but the server's own functions are immutable, and stay; those of statistics can be anything. It also calls a range type's
+     * {@code subtype_diff}, however deep in a column's type that is. Against wraparound it comes though it is off, and then
+     * analyses too: so it gets a threshold that no table reaches, and the dump does not choose that day. A worker may be at it already,
      * and deaf to a cancel. Prints the tables.
      */
     private static final String NO_AUTOVACUUM =
@@ -140,10 +142,13 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
               WHERE datname = current_database() AND backend_type = ''autovacuum worker''; END'$$ AS ending \\gset
             SELECT $$SELECT oid::regclass AS name FROM pg_class WHERE relkind IN ('r', 'm') AND oid IN (
               SELECT stxrelid FROM pg_statistic_ext s WHERE to_jsonb(s)->>'stxexprs' IS NOT NULL
+              UNION SELECT attrelid FROM pg_attribute WHERE atttypid >= 16384 AND attrelid >= 16384
+                AND EXISTS (SELECT FROM pg_range WHERE rngtypid >= 16384 AND rngsubdiff::oid <> 0)
               UNION SELECT indrelid FROM pg_index JOIN pg_depend ON classid = 'pg_class'::regclass AND objid = indexrelid
               WHERE (indexprs IS NOT NULL OR indpred IS NOT NULL)
                 AND refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass, 'pg_type'::regclass))$$ AS tables \\gset
-            SELECT :'ending', format('ALTER TABLE %s SET (autovacuum_enabled = false)', name) FROM (:tables) t \\gexec
+            SELECT :'ending', format('ALTER TABLE %s SET (autovacuum_enabled = false, autovacuum_analyze_threshold = 2147483647,
+              autovacuum_analyze_scale_factor = 100), RESET (autovacuum_freeze_max_age, autovacuum_multixact_freeze_max_age)', name) FROM (:tables) t \\gexec
             :ending;
             SELECT name FROM (:tables) t ORDER BY name::text;
             """;
@@ -225,9 +230,10 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                             .formatted(role, role, quoted(database)));
         }
         dump.add(ROLES, postgres.sql(monitor, named.apply(USED_ROLES)).getBytes(UTF_8));
-        dump.add(
-                PROPERTIES,
-                (postgres.sql(monitor, named.apply(PROPERTY_STATEMENTS)) + "\n").getBytes(UTF_8));
+        // Its owner chooses how long these are.
+        try (InputStream properties = postgres.answer(monitor, named.apply(PROPERTY_STATEMENTS))) {
+            dump.add(PROPERTIES, properties);
+        }
     }
 
     /** A guest may have chosen the database's {@code search_path}. */
@@ -413,8 +419,8 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         postgres.sql(stored.monitor(), LOCK_OUT.formatted(guest));
         Names.warn(
                 stored.monitor(),
-                "Autovacuum is off for tables whose indexes or statistics would make it run the other client's code: %s."
-                        + " Read that code, then: ALTER TABLE ... RESET (autovacuum_enabled)",
+                "Autovacuum is off for tables whose indexes, statistics or types would make it run the other client's code: %s."
+                        + " Read that code, then: ALTER TABLE ... RESET (autovacuum_enabled, autovacuum_analyze_threshold, autovacuum_analyze_scale_factor)",
                 postgres.psql(database).text(stored.monitor(), NO_AUTOVACUUM).lines().toList());
     }
 }

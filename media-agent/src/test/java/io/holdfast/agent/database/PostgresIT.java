@@ -412,6 +412,9 @@ class PostgresIT extends DatabaseServers {
                 CREATE TABLE "by domain" (a int); CREATE INDEX ON "by domain" (a) WHERE a::d > 0;
                 CREATE TABLE counted (a int); CREATE STATISTICS s ON (pg_try_advisory_lock(a)) FROM counted;
                 CREATE MATERIALIZED VIEW kept AS SELECT 1 AS a; CREATE INDEX ON kept (f(a));
+                CREATE FUNCTION diff(float8, float8) RETURNS float8 IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 - $2; END';
+                CREATE TYPE r AS RANGE (subtype = float8, subtype_diff = diff); CREATE DOMAIN deep AS r_multirange;
+                CREATE TABLE ranged (a deep) WITH (autovacuum_freeze_max_age = 100000);
                 CREATE TABLE plain (a text PRIMARY KEY); CREATE INDEX ON plain (lower(a));
                 """);
 
@@ -431,7 +434,11 @@ class PostgresIT extends DatabaseServers {
                                         "tamed",
                                         "SELECT relname FROM pg_class WHERE 'autovacuum_enabled=false' = ANY (reloptions) ORDER BY 1")
                                 .lines())
-                .containsExactly("by domain", "called", "counted", "kept");
+                .containsExactly("by domain", "called", "counted", "kept", "ranged");
+        assertThat(pg("tamed", "SELECT reloptions FROM pg_class WHERE relname = 'ranged'"))
+                .as("against wraparound it comes all the same")
+                .contains("analyze_threshold=2147483647")
+                .doesNotContain("freeze");
         pg("postgres", "DROP DATABASE sly; DROP DATABASE tamed");
     }
 
