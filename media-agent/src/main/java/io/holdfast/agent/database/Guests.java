@@ -12,6 +12,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * Knows the databases of MariaDB into which a stranger's dump was loaded, so that this client's own dumps of them count as a
@@ -33,6 +34,12 @@ record Guests(Path home, MariaDb server, String database) {
 
     private static final String VIEWS_OF_INVOKERS =
             "SELECT HEX(table_name) FROM information_schema.views WHERE table_schema = DATABASE() AND security_type <> 'DEFINER'";
+
+    private static final String TABLES =
+            "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type <> 'VIEW'";
+
+    /** In a line of {@code SHOW CREATE TABLE}, which begins with the table's name. */
+    private static final Pattern DIRECTORY = Pattern.compile("(?:DATA|INDEX) DIRECTORY ?=");
 
     /** Two files of settings may reach one server, and a server may take no notice of case: the mark of any counts. */
     boolean isMarked(JobMonitor monitor) throws IOException {
@@ -59,6 +66,29 @@ record Guests(Path home, MariaDb server, String database) {
                     "Nothing was restored: this dump makes views, in words that no dump program uses, that run with the rights of whoever looks at them: "
                             + Names.some(views)
                             + ". Restore it as files, and read it");
+        }
+    }
+
+    /**
+     * For a guest that is locked out. Any user may put a table's files wherever the server can write. In another server's folder,
+     * they are those of a table that this one makes later under that name.
+     */
+    void requireNoFilesElsewhere(JobMonitor monitor) throws IOException {
+        StringBuilder shows = new StringBuilder("SET sql_mode = ''");
+        server.names(monitor, database, TABLES)
+                .forEach(table ->
+                        shows.append("; SHOW CREATE TABLE ").append(MariaDb.quoted(table)));
+        List<String> tables =
+                server.sql(monitor, database, shows.toString())
+                        .lines()
+                        .filter(DIRECTORY.asPredicate())
+                        .map(line -> line.substring(0, Math.max(0, line.indexOf('\t'))))
+                        .toList();
+        if (!tables.isEmpty()) {
+            throw new JobFailed(
+                    "Nothing was restored: this dump puts tables outside of its database's folder, by DATA DIRECTORY or INDEX DIRECTORY: "
+                            + Names.some(tables)
+                            + ". Restore it as files, and read it; or vouch for it with ?trusted");
         }
     }
 

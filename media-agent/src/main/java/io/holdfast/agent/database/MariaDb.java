@@ -23,6 +23,9 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
     static final List<String> OF_THE_SERVER =
             List.of("mysql", "sys", "information_schema", "performance_schema");
 
+    /** A short row takes twenty times its bytes in memory. */
+    private static final int MOST_ROWS = 250_000;
+
     private Program program(String name) {
         // A my.cnf might say 'force', and so go on after an error.
         Program program =
@@ -85,7 +88,13 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
     /** The rows of a query whose columns are all {@code HEX(...)}, and so may be any names. */
     List<List<String>> rows(JobMonitor monitor, String database, String query) throws IOException {
         List<List<String>> rows = new ArrayList<>();
-        for (String line : sql(monitor, database, query).lines().toList()) {
+        String answer = sql(monitor, database, query);
+        if (answer.lines().count() > MOST_ROWS) {
+            throw new JobFailed(
+                    "Database %s has more than %d columns, views or events, which is more than the agent can keep in mind"
+                            .formatted(database, MOST_ROWS));
+        }
+        for (String line : answer.lines().toList()) {
             rows.add(
                     Arrays.stream(line.split("\t", -1))
                             .map(hex -> new String(HexFormat.of().parseHex(hex), UTF_8))
@@ -161,7 +170,12 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
 
     /** The server as a user reaches it who is yet to be {@linkplain #admit admitted}. */
     MariaDb as(String user) {
-        return new MariaDb(server, isMySql, user, Restoring.password());
+        return as(user, Restoring.password());
+    }
+
+    /** The server as a user reaches it. */
+    MariaDb as(String user, String secret) {
+        return new MariaDb(server, isMySql, user, secret);
     }
 
     /** Makes a user who has some rights in one database, and no others. */

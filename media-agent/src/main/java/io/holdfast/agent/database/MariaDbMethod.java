@@ -58,7 +58,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                 if (marked) {
                     dump.note(Stored.GUEST, "true");
                 }
-                dump(server, database, marked, dump);
+                dump(server, input, marked, dump);
             } catch (JobFailed e) {
                 throw withNextStep(e);
             }
@@ -95,7 +95,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         };
     }
 
-    private MariaDb server(Identifier identifier) throws IOException {
+    MariaDb server(Identifier identifier) throws IOException {
         return new MariaDb(Server.of(home, name, identifier), name.equals("mysql"), "", "");
     }
 
@@ -108,8 +108,9 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         return identifier.location();
     }
 
-    private static void dump(MariaDb server, String database, boolean marked, Dump dump)
+    private void dump(MariaDb server, Identifier input, boolean marked, Dump dump)
             throws IOException {
+        String database = input.location();
         JobMonitor monitor = dump.monitor();
         dump.note("name", database);
         dump.note("collation", server.sql(monitor, database, "SELECT @@collation_database"));
@@ -122,23 +123,18 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                             + unsafe.getFirst()
                             + " has no transactions");
         }
+        boolean locks = !unsafe.isEmpty();
         String position;
-        try (MariaDbReaders readers =
-                        marked
-                                ? MariaDbReaders.confined(server, database, dump)
-                                : MariaDbReaders.own(server, monitor);
-                InputStream in =
-                        new BufferedInputStream(
-                                statements(
-                                        readers,
-                                        database,
-                                        !unsafe.isEmpty(),
-                                        logs.isPresent(),
-                                        dump))) {
-            in.mark(HEAD_BYTES);
-            position = logs.isEmpty() ? "" : logs.get().position(in.readNBytes(HEAD_BYTES));
-            in.reset();
-            dump.add(DUMP, in);
+        if (marked) {
+            // Alone, the dump program needs rights on the whole server, and may lock all of it
+            // while a stranger's view sleeps.
+            try (MariaDbReaders readers = MariaDbReaders.confined(server, database, dump)) {
+                position =
+                        add(dump.open(GuestsDumpMain.of(this, input, readers, locks)), logs, dump);
+            }
+        } else {
+            position =
+                    add(statements(server, database, locks, logs.isPresent(), monitor), logs, dump);
         }
         if (logs.isEmpty()) {
             return;
@@ -150,32 +146,40 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                 (from, into) -> logs.get().add(database, from, into));
     }
 
-    private static InputStream statements(
-            MariaDbReaders readers, String database, boolean locks, boolean hasLogs, Dump dump)
+    /** Stores and closes them. @return where they stand in the logs */
+    private static String add(InputStream statements, Optional<Binlogs> logs, Dump dump)
             throws IOException {
-        MariaDb server = readers.ofTables();
-        // Alone, the dump program needs rights on the whole server, and may lock all of it while a
-        // stranger's view sleeps.
-        boolean confined = !server.guest().isEmpty();
-        if (confined || MariaDbTable.mayBeInexact(server, database, dump.monitor())) {
-            List<MariaDbTable> tables = MariaDbTable.of(server, database, dump.monitor());
-            if (confined || tables.stream().anyMatch(MariaDbTable::isInexact)) {
-                return MariaDbRows.open(readers, database, tables, locks, dump);
+        try (InputStream in = new BufferedInputStream(statements)) {
+            in.mark(HEAD_BYTES);
+            String position = logs.isEmpty() ? "" : logs.get().position(in.readNBytes(HEAD_BYTES));
+            in.reset();
+            dump.add(DUMP, in);
+            return position;
+        }
+    }
+
+    private static InputStream statements(
+            MariaDb server, String database, boolean locks, boolean hasLogs, JobMonitor monitor)
+            throws IOException {
+        if (MariaDbTable.mayBeInexact(server, database, monitor)) {
+            List<MariaDbTable> tables = MariaDbTable.of(server, database, monitor);
+            if (tables.stream().anyMatch(MariaDbTable::isInexact)) {
+                return MariaDbRows.open(server, server, database, tables, locks, monitor);
             }
         }
-        return dump.open(
-                server.dumper()
-                        .and(
-                                "--routines",
-                                "--events",
-                                "--triggers",
-                                "--hex-blob",
-                                "--skip-extended-insert",
-                                "--skip-add-locks",
-                                "--no-autocommit",
-                                locks ? "--lock-tables" : "--single-transaction")
-                        .and(hasLogs ? List.of("--master-data=2") : List.of())
-                        .and("--", database));
+        return server.dumper()
+                .and(
+                        "--routines",
+                        "--events",
+                        "--triggers",
+                        "--hex-blob",
+                        "--skip-extended-insert",
+                        "--skip-add-locks",
+                        "--no-autocommit",
+                        locks ? "--lock-tables" : "--single-transaction")
+                .and(hasLogs ? List.of("--master-data=2") : List.of())
+                .and("--", database)
+                .output(monitor, InputStream.nullInputStream());
     }
 
     private static String load(
@@ -246,6 +250,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                                     + " nothing was restored. Restore it as files, and read it");
                 }
                 guests.requireNoViewsOfInvokers(monitor);
+                guests.requireNoFilesElsewhere(monitor);
                 String more = caveats.disabledEvents();
                 restoring.done();
                 return told

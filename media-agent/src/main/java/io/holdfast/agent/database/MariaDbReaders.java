@@ -14,10 +14,8 @@ import java.io.IOException;
 record MariaDbReaders(MariaDb ofTables, MariaDb ofRoutines, Restoring.Step end, JobMonitor monitor)
         implements AutoCloseable {
 
-    /** The configured user, for a database that no stranger has written. */
-    static MariaDbReaders own(MariaDb server, JobMonitor monitor) {
-        return new MariaDbReaders(server, server, _ -> {}, monitor);
-    }
+    /** The most that MariaDB takes. */
+    private static final long MOST_SECONDS = 31_536_000;
 
     /** Makes the users. */
     static MariaDbReaders confined(MariaDb server, String database, Dump dump) throws IOException {
@@ -37,13 +35,24 @@ record MariaDbReaders(MariaDb ofTables, MariaDb ofRoutines, Restoring.Step end, 
             server.sql(
                     dump.monitor(),
                     "",
-                    "/*M! GRANT SELECT ON mysql.proc TO %1$s */; /*!80020 GRANT SHOW_ROUTINE ON *.* TO %1$s */"
-                            .formatted(routines.account()));
+                    "/*M! GRANT SELECT ON mysql.proc TO %1$s */; /*!80020 GRANT SHOW_ROUTINE ON *.* TO %1$s */; /*M! ALTER USER %2$s WITH MAX_STATEMENT_TIME %3$d */"
+                            .formatted(
+                                    routines.account(),
+                                    tables.account(),
+                                    mostSeconds(dump.monitor())));
         } catch (IOException | RuntimeException e) {
             readers.close();
             throw e;
         }
         return readers;
+    }
+
+    /**
+     * How long the server works on a question about definitions. It must end that itself: a view's function outlives its client,
+     * and under another user's name.
+     */
+    static long mostSeconds(JobMonitor monitor) {
+        return Math.min(monitor.silence().toSeconds(), MOST_SECONDS);
     }
 
     @Override

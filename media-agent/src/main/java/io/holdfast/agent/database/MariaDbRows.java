@@ -8,7 +8,6 @@ import io.holdfast.agent.database.MariaDbTable.Kind;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.Blocks;
-import io.holdfast.agent.stream.Dump;
 import io.holdfast.agent.stream.Program;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -21,7 +20,7 @@ import java.util.stream.Collectors;
 
 /**
  * The dump of a database that has values which the dump program would change: FLOATs, or text in an old character set.
- * Also that of a stranger's database, which {@link MariaDbReaders} read.
+ * Also that of a stranger's database, in a {@link GuestsDumpMain}.
  * The dump program writes only the definitions here.
  *
  * <p>One session of the client program reads the rows of all tables, of one moment, and this stream makes
@@ -72,29 +71,33 @@ final class MariaDbRows extends Blocks {
     /**
      * Begins the dump. It says where it stands in the binary log as the dump program does. The caller closes it.
      *
+     * @param ofRoutines who reads the routines
      * @param locks whether writers must wait, because a table has no transactions
      */
     static InputStream open(
-            MariaDbReaders readers,
+            MariaDb server,
+            MariaDb ofRoutines,
             String database,
             List<MariaDbTable> tables,
             boolean locks,
-            Dump dump)
+            JobMonitor monitor)
             throws IOException {
-        MariaDb server = readers.ofTables();
-        JobMonitor monitor = dump.monitor();
+
         MariaDbRows rows =
                 new MariaDbRows(
-                        dump.open(
-                                server.client(database).and("--quick", "--unbuffered"),
-                                new ByteArrayInputStream(script(tables, locks).getBytes(UTF_8))),
+                        server.client(database)
+                                .and("--quick", "--unbuffered")
+                                .output(
+                                        monitor,
+                                        new ByteArrayInputStream(
+                                                script(tables, locks).getBytes(UTF_8))),
                         tables);
         try {
             rows.out.append(rows.position());
             // After the moment of the rows, so that no sequence is behind them.
             rows.out.append(
                     definitions(
-                            readers.ofRoutines(),
+                            ofRoutines,
                             database,
                             monitor,
                             "--no-create-info",
@@ -133,7 +136,11 @@ final class MariaDbRows extends Blocks {
     private static String definitions(
             MariaDb server, String database, JobMonitor monitor, String... which)
             throws IOException {
-        Program dumper = server.dumper().and("--no-data", "--skip-lock-tables").and(which);
+        Program dumper =
+                server.dumper()
+                        .and("--no-data", "--skip-lock-tables")
+                        .and("--loose-max-statement-time=" + MariaDbReaders.mostSeconds(monitor))
+                        .and(which);
         return chars(dumper.and("--", database).bytes(monitor, ""));
     }
 

@@ -76,9 +76,11 @@ final class Restoring implements AutoCloseable {
         return "holdfast_" + role + "_" + job.toString().substring(24);
     }
 
-    /** One that logs as {@code monitor} does, and that no cancel reaches. */
+    /** One that logs and waits as {@code monitor} does, and that no cancel reaches. */
     static JobMonitor lasting(JobMonitor monitor) {
-        return new JobMonitor((_, who, what) -> monitor.say(who, what));
+        JobMonitor lasting = new JobMonitor((_, who, what) -> monitor.say(who, what));
+        lasting.allowSilence(monitor.silence());
+        return lasting;
     }
 
     /** A monitor that no cancel reaches: for what must not stop half-way. */

@@ -6,6 +6,7 @@ import io.holdfast.agent.proto.v1.Told;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +42,9 @@ public final class JobMonitor {
     /** What a restore may write beyond what was said. */
     public static final long MORE_BYTES = 64L << 20;
 
+    /** A {@link #silence} that never ends. */
+    public static final Duration NO_LIMIT = Duration.ofDays(36_500);
+
     private static final String FIRST_PHASE = "scan";
     private static final long MORE_ENTRIES = 1_000_000;
     private static final long BLOCK_BYTES = 4096;
@@ -66,6 +70,7 @@ public final class JobMonitor {
     private volatile long mostEntries = Long.MAX_VALUE;
     private volatile long room = Long.MAX_VALUE;
     private volatile Disk disk = _ -> false;
+    private volatile Duration silence = NO_LIMIT;
     private long entries;
     private volatile long bytesAtLook;
     private long blocksAtLook;
@@ -117,6 +122,16 @@ public final class JobMonitor {
     /** What {@link #allowRoom} has left it, in bytes. */
     public long room() {
         return room;
+    }
+
+    /** Ends each program that the job starts from now on, and that has no limit of its own, when it writes nothing for so long. */
+    public void allowSilence(Duration most) {
+        silence = most;
+    }
+
+    /** What {@link #allowSilence} has said last. */
+    public Duration silence() {
+        return silence;
     }
 
     /** Lets a restore make at most so many files and folders; a lower limit stays. */

@@ -11,7 +11,6 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -32,7 +31,6 @@ public final class Dump {
      * What all folders of one source share.
      *
      * @param micros when the backup began
-     * @param silence how long a program may write nothing
      */
     record Context(
             PieceWriter writer,
@@ -40,7 +38,6 @@ public final class Dump {
             UUID job,
             long micros,
             boolean incremental,
-            Duration silence,
             Earlier earlier) {}
 
     /** Finds the last dump of the source. */
@@ -96,12 +93,7 @@ public final class Dump {
 
     /** What a program writes, for who reads it on its way into {@link #add}. Closing it ends the program. */
     public InputStream open(Program program) throws IOException {
-        return open(program, InputStream.nullInputStream());
-    }
-
-    /** The same of a program that has an input. */
-    public InputStream open(Program program, InputStream input) throws IOException {
-        return program.silentFor(context.silence()).output(monitor(), input);
+        return program.output(monitor(), InputStream.nullInputStream());
     }
 
     /**

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -24,14 +25,13 @@ public final class Program {
             "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
     private static final int MOST_TEXT_BYTES = 16 << 20;
-    private static final Duration NO_LIMIT = Duration.ofDays(36_500);
 
     private final String name;
     private final List<String> command;
     private Map<String, String> environment = Map.of("PATH", PATH, "LANG", "C.UTF-8", "TZ", "UTC");
     private Path folder = Path.of("/");
     private String user = "";
-    private Duration silence = NO_LIMIT;
+    private Optional<Duration> silence = Optional.empty();
     private boolean readsAll = true;
 
     private Program(String name, List<String> command) {
@@ -91,10 +91,10 @@ public final class Program {
         return copy;
     }
 
-    /** Ended when somebody has waited so long for its next byte. */
+    /** Ended when somebody has waited so long for its next byte. Without this, {@link JobMonitor#silence} counts. */
     public Program silentFor(Duration most) {
         Program copy = copy(command);
-        copy.silence = most;
+        copy.silence = Optional.of(most);
         return copy;
     }
 
@@ -114,7 +114,7 @@ public final class Program {
         ProcessBuilder builder = new ProcessBuilder(line).directory(folder.toFile());
         builder.environment().clear();
         builder.environment().putAll(environment);
-        return new Running(name, builder.start(), monitor, silence);
+        return new Running(name, builder.start(), monitor, silence.orElse(monitor.silence()));
     }
 
     private List<String> asUser(JobMonitor monitor) throws IOException {

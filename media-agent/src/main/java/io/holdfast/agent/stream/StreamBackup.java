@@ -275,13 +275,15 @@ public final class StreamBackup {
                                 backup.piece().job(),
                                 micros(),
                                 backup.incremental(),
-                                seconds > 0 ? Duration.ofSeconds(seconds) : BackupRules.RUN_LIMIT,
                                 () -> before(source, storage, writer.monitor())));
+        writer.monitor()
+                .allowSilence(seconds > 0 ? Duration.ofSeconds(seconds) : BackupRules.RUN_LIMIT);
         try (PartPieces.Saving _ = writer.parts().every(PART_EVERY)) {
             Objects.requireNonNull(dumpings.get(source)).into(dump);
             sizes.put(source, dump.ownBytes());
             return dump.written(name);
         } finally {
+            writer.monitor().allowSilence(JobMonitor.NO_LIMIT);
             earlier.forEach(PieceReader::close);
             earlier.clear();
         }

@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.database.Client.Backup;
+import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.Outcome;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Dumps of a real MariaDB, a client's own and a stranger's. */
 @SuppressWarnings("try")
@@ -461,6 +463,66 @@ class MariaDbIT extends DatabaseServers {
         maria("trap", "ALTER SQL SECURITY INVOKER " + view);
         assertThat(failed(client.backup("mariadb://trap").run()))
                 .contains("INSERT command denied to user 'holdfast_reader_");
+        assertThat(maria("", "SELECT user FROM mysql.user")).doesNotContain("holdfast_r");
+    }
+
+    @Test
+    @Timeout(120)
+    void aThiefsViewThatSleepsIsEndedAtTheRunLimit() throws Exception {
+        String dump =
+                """
+                DELIMITER ;;
+                CREATE FUNCTION f() RETURNS INT DETERMINISTIC
+                BEGIN WHILE USER() LIKE 'holdfast_reader%' DO DO SLEEP(600); END WHILE; RETURN 1; END;;
+                DELIMITER ;
+                CREATE VIEW v AS SELECT ROUND(1.5, f()) AS a;
+                """;
+        complete(client.restore(forged(dump), "mariadb://sleeper", client::foreign));
+        JobOrder.Builder order = client.order("mariadb://sleeper");
+        order.getBackupBuilder().setRunSeconds(4);
+
+        assertThat(failed(client.fixture.run(order.build()))).contains("wrote nothing for 4 s");
+        while (maria("", "SELECT user FROM information_schema.processlist").contains("holdfast")) {
+            Thread.sleep(50);
+        }
+        maria("", "DROP DATABASE sleeper");
+    }
+
+    @Test
+    void aThiefKeepsNoFileInAnotherServersFolder() throws Exception {
+        client.sh("mkdir -m 777 others");
+        String dump =
+                """
+                CREATE TABLE fine (x INT);
+                EXECUTE IMMEDIATE CONCAT('CREATE TABLE rows1 (x INT) ENGINE = MyISAM DATA DIREC', 'TORY = "OTHERS"');
+                CREATE TABLE keyed (x INT KEY) ENGINE = Aria INDEX DIRECTORY = 'OTHERS';
+                CREATE TABLE inno (x INT) ENGINE = InnoDB DATA DIRECTORY = 'OTHERS';
+                CREATE TABLE part (x INT) ENGINE = MyISAM PARTITION BY HASH (x) (PARTITION p DATA DIRECTORY = 'OTHERS');
+                """
+                        .replace("OTHERS", client.dir + "/others");
+
+        assertThat(failed(client.restore(forged(dump), "mariadb://out", client::foreign)))
+                .contains("outside of its database's folder", "rows1", "keyed", "inno", "part")
+                .doesNotContain("fine");
+        assertThat(client.sh("find others -type f")).isEmpty();
+        assertThat(maria("", "SHOW DATABASES").lines()).doesNotContain("out");
+    }
+
+    /** The description of his tables can fill any heap. */
+    @Test
+    void aGuestsTablesAreNotReadByTheAgentItself() throws Exception {
+        complete(
+                client.restore(
+                        forged("CREATE TABLE t (x INT);"), "mariadb://wide", client::foreign));
+        client.program(
+                "spy/mariadb",
+                "case \"$*\" in *holdfast_reader*) echo \"asked by $PPID.\" >&2; exit 1; esac; exec /usr/bin/mariadb \"$@\"");
+        client.sh(
+                "(cat agent/databases/mariadb.conf; echo programs = $PWD/spy) > agent/databases/mariadb@spy.conf");
+
+        assertThat(failed(client.backup("mariadb://wide?server:spy").run()))
+                .contains("asked by")
+                .doesNotContain("asked by " + ProcessHandle.current().pid() + ".");
         assertThat(maria("", "SELECT user FROM mysql.user")).doesNotContain("holdfast_r");
     }
 
