@@ -215,6 +215,13 @@ final class Backlog {
         return beyond;
     }
 
+    /** What sealed packs take of the disk. */
+    synchronized long hereBytes() {
+        return stayingBlocks * BLOCK_BYTES
+                + unsentBytes()
+                + cached.values().stream().mapToLong(Long::longValue).sum();
+    }
+
     synchronized long storedBytes() {
         return storedBytes;
     }

@@ -440,14 +440,15 @@ public final class BucketMover {
 
     /**
      * Gives the disk back that chunks take which the bucket has; all of it when less than a fifth is free. Manifests stay, up to
-     * half of the disk: that a frame is one is only its sender's word.
+     * half of what other files leave of the disk: that a frame is one is only its sender's word.
      */
     void makeRoom(long freeBytes, long diskBytes) throws IOException {
         boolean tight = freeBytes < diskBytes / 5;
+        long room = freeBytes + backlog.hereBytes();
         for (int pack : backlog.cachedBeyond(tight ? 0 : home.settings.cacheBytes())) {
             keepHere(pack, kind -> kind != FrameKind.DATA);
         }
-        for (int pack : backlog.stayingBeyond(diskBytes / 2)) {
+        for (int pack : backlog.stayingBeyond(Math.min(diskBytes, room) / 2)) {
             keepHere(pack, kind -> kind == FrameKind.PIECE);
         }
         for (int pack : backlog.unpunched()) {

@@ -209,6 +209,10 @@ class BucketStoreTest {
         assertWhole(store, junk);
         assertThat(requests()).as("while there is room").isEqualTo(before);
 
+        mover().makeRoom(1_000_000, 100_000_000);
+        assertWhole(store, junk);
+        assertThat(requests()).as("where other files have the rest").isGreaterThan(before);
+
         mover().makeRoom(1_000_000, 1_000_000);
         reopen();
 
