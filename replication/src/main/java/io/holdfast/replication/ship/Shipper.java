@@ -68,12 +68,6 @@ public final class Shipper implements AutoCloseable {
     /** A backlog is long from so many times what may be in flight: a gigabyte. */
     private static final int LONG_BACKLOG = 32;
 
-    /** The log waits for a commit at a pool for this part of the time after which a piece is tried again. */
-    private static final int COMMITS_A_LOOK = 5;
-
-    /** A single store remembers what it has proven, so few commits take long there. */
-    private static final Duration COMMIT_AT_ONE_STORE = Duration.ofSeconds(5);
-
     /** Which pieces get the peer's room where it does not take all. */
     public enum Claim {
         FIRST,
@@ -185,11 +179,8 @@ public final class Shipper implements AutoCloseable {
         this.room = new PeerRoom(options.retryDamage(), System::nanoTime);
         this.slow =
                 peer instanceof PoolClient
-                        ? new SlowCommits(
-                                options.retryDamage().dividedBy(COMMITS_A_LOOK),
-                                SlowCommits.AT_A_POOL,
-                                System::nanoTime)
-                        : new SlowCommits(COMMIT_AT_ONE_STORE, 0, System::nanoTime);
+                        ? SlowCommits.atPool(options.retryDamage(), System::nanoTime)
+                        : SlowCommits.atOneStore();
         this.client = peer;
         this.thread =
                 Thread.ofPlatform()

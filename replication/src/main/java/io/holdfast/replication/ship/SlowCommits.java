@@ -39,9 +39,6 @@ final class SlowCommits {
 
     private static final int MOST_ANSWERS = 32;
 
-    /** The log waits for one client at a pool for this part of its time. */
-    static final int AT_A_POOL = 4;
-
     private record Slow(
             ChunkId piece, StorageSession session, CompletableFuture<List<ChunkId>> lacks) {}
 
@@ -57,11 +54,21 @@ final class SlowCommits {
     /** What the peer lacked of pieces, until they are tried again. That it has one, it says itself. */
     private final SequencedMap<ChunkId, List<ChunkId>> answers = new LinkedHashMap<>();
 
+    /** @param look after which a piece is tried again; the log waits for a fifth of that */
+    static SlowCommits atPool(Duration look, LongSupplier nanos) {
+        return new SlowCommits(look.dividedBy(5), 4, nanos);
+    }
+
+    /** That remembers what it has proven, so few commits take long there. */
+    static SlowCommits atOneStore() {
+        return new SlowCommits(Duration.ofSeconds(5), 0, System::nanoTime);
+    }
+
     /**
      * @param patience how long the log waits for a commit
      * @param share it waits for one client for this part of its time at most; 0 for no such bound
      */
-    SlowCommits(Duration patience, int share, LongSupplier nanos) {
+    private SlowCommits(Duration patience, int share, LongSupplier nanos) {
         this.share = share;
         this.nanos = nanos;
         this.patience = patience;

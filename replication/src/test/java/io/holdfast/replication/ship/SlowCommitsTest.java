@@ -18,7 +18,7 @@ class SlowCommitsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     private final AtomicLong now = new AtomicLong();
-    private final SlowCommits commits = new SlowCommits(PATIENCE, SlowCommits.AT_A_POOL, now::get);
+    private final SlowCommits commits = SlowCommits.atPool(PATIENCE.multipliedBy(5), now::get);
 
     private boolean commitsJustInTime(TestFrames.Piece piece) throws IOException {
         return commits.commit(
