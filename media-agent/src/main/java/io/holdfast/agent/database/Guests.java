@@ -73,13 +73,19 @@ record Guests(Path home, MariaDb server, String database) {
      * For a guest that is locked out. Any user may put a table's files wherever the server can write. In another server's folder,
      * they are those of a table that this one makes later under that name.
      */
-    void requireNoFilesElsewhere(JobMonitor monitor) throws IOException {
+    void requireNoFilesElsewhere(Restoring restoring, JobMonitor monitor) throws IOException {
+        // Should a name lead to a view, that runs its functions as who asks.
+        MariaDb reader = server.as(restoring.name("reader"));
+        restoring.atEnd(
+                "User " + reader.account(),
+                lasting -> server.sql(lasting, "", "DROP USER IF EXISTS " + reader.account()));
+        server.admit(reader, "SELECT", database, monitor);
         StringBuilder shows = new StringBuilder("SET sql_mode = ''");
-        server.names(monitor, database, TABLES)
+        reader.names(monitor, database, TABLES)
                 .forEach(table ->
                         shows.append("; SHOW CREATE TABLE ").append(MariaDb.quoted(table)));
         List<String> tables =
-                server.sql(monitor, database, shows.toString())
+                reader.sql(monitor, database, shows.toString())
                         .lines()
                         .filter(DIRECTORY.asPredicate())
                         .map(line -> line.substring(0, Math.max(0, line.indexOf('\t'))))

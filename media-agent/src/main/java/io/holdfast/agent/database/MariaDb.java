@@ -2,6 +2,7 @@ package io.holdfast.agent.database;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.holdfast.agent.OneLine;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.Program;
@@ -95,12 +96,25 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
                             .formatted(database, MOST_ROWS));
         }
         for (String line : answer.lines().toList()) {
-            rows.add(
-                    Arrays.stream(line.split("\t", -1))
-                            .map(hex -> new String(HexFormat.of().parseHex(hex), UTF_8))
-                            .toList());
+            List<String> row = new ArrayList<>();
+            for (String hex : line.split("\t", -1)) {
+                row.add(text(hex));
+            }
+            rows.add(row);
         }
         return rows;
+    }
+
+    /** The server takes names that are no text. With a sign in their place, a statement would name something else. */
+    private static String text(String hex) throws JobFailed {
+        byte[] bytes = HexFormat.of().parseHex(hex);
+        String text = new String(bytes, UTF_8);
+        if (!Arrays.equals(bytes, text.getBytes(UTF_8))) {
+            throw new JobFailed(
+                    "The server has a name that is no UTF-8, which Holdfast cannot repeat to it: "
+                            + OneLine.of(text, 200));
+        }
+        return text;
     }
 
     /** The same of one column. */

@@ -250,7 +250,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                                     + " nothing was restored. Restore it as files, and read it");
                 }
                 guests.requireNoViewsOfInvokers(monitor);
-                guests.requireNoFilesElsewhere(monitor);
+                guests.requireNoFilesElsewhere(restoring, monitor);
                 String more = caveats.disabledEvents();
                 restoring.done();
                 return told

@@ -508,6 +508,22 @@ class MariaDbIT extends DatabaseServers {
         assertThat(maria("", "SHOW DATABASES").lines()).doesNotContain("out");
     }
 
+    /** Java reads the name of that table as the name of that view. */
+    @Test
+    void aNameThatIsNoTextLeadsToNoView() throws Exception {
+        String dump =
+                """
+                SET NAMES utf8mb3;
+                EXECUTE IMMEDIATE CONCAT('CREATE TABLE `', _utf8mb3 x'EDA080', '` (x INT)');
+                EXECUTE IMMEDIATE CONCAT('CREATE VIEW `', _utf8mb3 x'EFBFBD', '` AS SELECT 1');
+                """;
+
+        assertThat(failed(client.restore(forged(dump), "mariadb://alias", client::foreign)))
+                .contains("no UTF-8");
+        assertThat(maria("", "SHOW DATABASES").lines()).doesNotContain("alias");
+        assertThat(maria("", "SELECT user FROM mysql.user")).doesNotContain("holdfast_r");
+    }
+
     /** The description of his tables can fill any heap. */
     @Test
     void aGuestsTablesAreNotReadByTheAgentItself() throws Exception {
