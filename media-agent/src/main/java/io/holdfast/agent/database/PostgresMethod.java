@@ -128,30 +128,48 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
             WHERE setdatabase = d.oid AND setrole = '%1$s'::regrole \\gexec
             """;
 
-    /**
-     * Autovacuum computes expressions as the table's owner, who need not log in for that. Those of an index that uses nothing
-     * but the server's own functions are immutable, and stay; those of statistics can be anything. It also calls a range type's
-     * {@code subtype_diff}, however deep in a column's type that is. Against wraparound it comes though it is off, and then
-     * analyses too: so it gets a threshold that no table reaches, and the dump does not choose that day. A worker may be at it already,
-     * and deaf to a cancel. Prints the tables.
-     */
-    private static final String NO_AUTOVACUUM =
+    /** Sets {@code :ending}, which ends the workers in a guest's database: one may be in his code already, and deaf to a cancel. */
+    private static final String BESIDE_AUTOVACUUM =
             """
             SET ROLE NONE; SET search_path = pg_catalog; SET client_min_messages = error; SET lock_timeout = '60s';
             SELECT $$DO 'BEGIN PERFORM pg_terminate_backend(pid) FROM pg_stat_activity
               WHERE datname = current_database() AND backend_type = ''autovacuum worker''; END'$$ AS ending \\gset
-            SELECT $$SELECT oid::regclass AS name FROM pg_class WHERE relkind IN ('r', 'm') AND oid IN (
-              SELECT stxrelid FROM pg_statistic_ext s WHERE to_jsonb(s)->>'stxexprs' IS NOT NULL
-              UNION SELECT attrelid FROM pg_attribute WHERE atttypid >= 16384 AND attrelid >= 16384
-                AND EXISTS (SELECT FROM pg_range WHERE rngtypid >= 16384 AND rngsubdiff::oid <> 0)
-              UNION SELECT indrelid FROM pg_index JOIN pg_depend ON classid = 'pg_class'::regclass AND objid = indexrelid
-              WHERE (indexprs IS NOT NULL OR indpred IS NOT NULL)
-                AND refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass, 'pg_type'::regclass))$$ AS tables \\gset
-            SELECT :'ending', format('ALTER TABLE %s SET (autovacuum_enabled = false, autovacuum_analyze_threshold = 2147483647,
-              autovacuum_analyze_scale_factor = 100), RESET (autovacuum_freeze_max_age, autovacuum_multixact_freeze_max_age)', name) FROM (:tables) t \\gexec
-            :ending;
-            SELECT name FROM (:tables) t ORDER BY name::text;
             """;
+
+    /** What a BRIN index has asked for, a worker computes though autovacuum is off. Only an index that is gone is left alone. Prints them. */
+    private static final String NO_SUMMARIES =
+            BESIDE_AUTOVACUUM
+                    + """
+                    SELECT $$SELECT c.oid::regclass AS name FROM pg_class c JOIN pg_index ON indexrelid = c.oid JOIN pg_am a ON a.oid = relam
+                      WHERE amname = 'brin' AND NOT relispartition AND (indexprs IS NOT NULL OR indpred IS NOT NULL)
+                        AND EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid
+                          AND refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass, 'pg_type'::regclass))$$ AS indexes \\gset
+                    SELECT name FROM (:indexes) i ORDER BY name::text;
+                    SELECT :'ending', format('DROP INDEX %s', name) FROM (:indexes) i \\gexec
+                    """;
+
+    /**
+     * Autovacuum computes expressions as the table's owner, who need not log in for that. Those of an index that uses nothing
+     * but the server's own functions are immutable, and stay; those of statistics can be anything. It also calls a range type's
+     * {@code subtype_diff}, however deep in a column's type that is. Against wraparound it comes though it is off, and then
+     * analyses too: so it gets a threshold that no table reaches, and the dump does not choose that day. Prints the tables.
+     */
+    private static final String NO_AUTOVACUUM =
+            BESIDE_AUTOVACUUM
+                    + """
+
+                    SELECT $$SELECT oid::regclass AS name FROM pg_class WHERE relkind IN ('r', 'm') AND oid IN (
+                      SELECT stxrelid FROM pg_statistic_ext s WHERE to_jsonb(s)->>'stxexprs' IS NOT NULL
+                      UNION SELECT attrelid FROM pg_attribute WHERE atttypid >= 16384 AND attrelid >= 16384
+                        AND EXISTS (SELECT FROM pg_range WHERE rngtypid >= 16384 AND rngsubdiff::oid <> 0)
+                      UNION SELECT indrelid FROM pg_index JOIN pg_depend ON classid = 'pg_class'::regclass AND objid = indexrelid
+                      WHERE (indexprs IS NOT NULL OR indpred IS NOT NULL)
+                        AND refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass, 'pg_type'::regclass))$$ AS tables \\gset
+                    SELECT :'ending', format('ALTER TABLE %s SET (autovacuum_enabled = false, autovacuum_analyze_threshold = 2147483647,
+                      autovacuum_analyze_scale_factor = 100), RESET (autovacuum_freeze_max_age, autovacuum_multixact_freeze_max_age)', name) FROM (:tables) t \\gexec
+                    :ending;
+                    SELECT name FROM (:tables) t ORDER BY name::text;
+                    """;
 
     @Override
     public String name() {
@@ -417,6 +435,10 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                         "--no-publications",
                         "--no-subscriptions"));
         postgres.sql(stored.monitor(), LOCK_OUT.formatted(guest));
+        Names.warn(
+                stored.monitor(),
+                "BRIN indexes are left out that would make autovacuum run the other client's code: %s. Read that code, then make them again as the dump has them",
+                postgres.psql(database).text(stored.monitor(), NO_SUMMARIES).lines().toList());
         Names.warn(
                 stored.monitor(),
                 "Autovacuum is off for tables whose indexes, statistics or types would make it run the other client's code: %s."

@@ -415,6 +415,8 @@ class PostgresIT extends DatabaseServers {
                 CREATE FUNCTION diff(float8, float8) RETURNS float8 IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 - $2; END';
                 CREATE TYPE r AS RANGE (subtype = float8, subtype_diff = diff); CREATE DOMAIN deep AS r_multirange;
                 CREATE TABLE ranged (a deep) WITH (autovacuum_freeze_max_age = 100000);
+                CREATE TABLE parted (a int) PARTITION BY HASH (a); CREATE TABLE part PARTITION OF parted FOR VALUES WITH (MODULUS 1, REMAINDER 0);
+                CREATE INDEX summed ON parted USING brin (f(a)) WITH (autosummarize = on); CREATE INDEX harmless ON called USING brin (a);
                 CREATE TABLE plain (a text PRIMARY KEY); CREATE INDEX ON plain (lower(a));
                 """);
 
@@ -428,7 +430,13 @@ class PostgresIT extends DatabaseServers {
                 .as(run.outcome.getMessage())
                 .isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
         assertThat(run.logOf(LogLine.Level.WARNING).toString())
-                .contains("Autovacuum is off", "public.called");
+                .contains(
+                        "Autovacuum is off",
+                        "public.called",
+                        "BRIN indexes are left out",
+                        "public.summed");
+        assertThat(pg("tamed", "SELECT indexname FROM pg_indexes WHERE indexdef ~ 'USING brin'"))
+                .isEqualTo("harmless");
         assertThat(
                         pg(
                                         "tamed",
