@@ -48,7 +48,8 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
                             isMySql ? "--ssl-mode=VERIFY_IDENTITY" : "--ssl-verify-server-cert");
         }
         if (!guest.isEmpty()) {
-            return program.and("--user=" + guest)
+            return program.forStranger()
+                    .and("--user=" + guest)
                     .with("MYSQL_PWD", password)
                     .as(Server.ifRoot("nobody"));
         }

@@ -157,7 +157,6 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
     private static final String NO_AUTOVACUUM =
             BESIDE_AUTOVACUUM
                     + """
-
                     SELECT $$SELECT oid::regclass AS name FROM pg_class WHERE relkind IN ('r', 'm') AND oid IN (
                       SELECT stxrelid FROM pg_statistic_ext s WHERE to_jsonb(s)->>'stxexprs' IS NOT NULL
                       UNION SELECT attrelid FROM pg_attribute WHERE atttypid >= 16384 AND attrelid >= 16384
@@ -235,13 +234,12 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         if (!locale[3].isEmpty()) {
             dump.note("icu", locale[3]);
         }
+        Program dumper = postgres.client("pg_dump", database);
         if (isMarked(postgres, database, monitor)) {
             dump.note(Stored.GUEST, "true");
+            dumper = dumper.forStranger(); // it keeps all definitions and comments in memory
         }
-        dump.add(
-                DUMP,
-                postgres.client("pg_dump", database)
-                        .and("--format=custom", "--compress=0", "--exclude-schema=" + MARK));
+        dump.add(DUMP, dumper.and("--format=custom", "--compress=0", "--exclude-schema=" + MARK));
         for (String role : postgres.sql(monitor, named.apply(ROLES_LEFT_OUT)).lines().toList()) {
             monitor.warn(
                     "The settings of role %s are left out: it is a guest of another database, or they have more than 64 KiB. To remove them: ALTER ROLE %s IN DATABASE %s RESET ALL"
@@ -415,7 +413,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         UnaryOperator<Program> asGuest =
                 program -> {
                     Program logsIn = program.with("PGUSER", guest).with("PGPASSWORD", password);
-                    return logsIn.as(Server.ifRoot("nobody"));
+                    return logsIn.forStranger().as(Server.ifRoot("nobody"));
                 };
         Program restorer = asGuest.apply(restorer(postgres, database));
         if (postgres.server().get("host").isEmpty()) {

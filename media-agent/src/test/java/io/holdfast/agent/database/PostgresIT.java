@@ -400,6 +400,25 @@ class PostgresIT extends DatabaseServers {
         assertThat(client.sh(PG + "postgres -D deb2 -C port")).isEqualTo("15432");
     }
 
+    /** Comments alone can make it take gigabytes. */
+    @Test
+    void theDumpOfAGuestsDatabaseHasBoundedMemory() throws Exception {
+        pg("postgres", "CREATE DATABASE wordy");
+        client.program(
+                "meter/pg_dump", "echo \"memory $(ulimit -d)\" >&2; exec /usr/bin/pg_dump \"$@\"");
+        client.sh(
+                "(cat agent/databases/postgres.conf; echo programs = $PWD/meter) > agent/databases/postgres@meter.conf");
+        String source = "postgres://wordy?server:meter";
+        assertThat(client.backup(source).complete().run().log.toString())
+                .contains("memory unlimited");
+
+        pg("wordy", "CREATE SCHEMA holdfast_guest");
+
+        assertThat(client.backup(source).complete().run().log.toString())
+                .containsPattern("memory \\d+");
+        pg("postgres", "DROP DATABASE wordy");
+    }
+
     @Test
     void autovacuumRunsNoCodeOfAThief() throws Exception {
         pg("postgres", "CREATE DATABASE sly");
