@@ -31,6 +31,11 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     private static final String DATABASE = "[\\p{L}\\p{N}_$][\\p{L}\\p{N}_$ .-]{0,63}";
     private static final int HEAD_BYTES = 1 << 14;
 
+    private static final String BYTES =
+            """
+            SELECT COALESCE(SUM(data_length), 0) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type <> 'VIEW'\
+            """;
+
     private static final String WITHOUT_TRANSACTIONS =
             """
             SELECT HEX(table_name) FROM information_schema.tables t JOIN information_schema.engines e ON t.engine = e.engine
@@ -129,6 +134,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             // Alone, the dump program needs rights on the whole server, and may lock all of it
             // while a stranger's view sleeps.
             try (MariaDbReaders readers = MariaDbReaders.confined(server, database, dump)) {
+                dump.ofStranger(Long.parseLong(readers.ofTables().sql(monitor, database, BYTES)));
                 position =
                         add(dump.open(GuestsDumpMain.of(this, input, readers, locks)), logs, dump);
             }
@@ -254,9 +260,9 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                 String more = caveats.disabledEvents();
                 restoring.done();
                 return told
-                        + ". It counts as another client's, so its views, and what they call, run as "
+                        + ". It counts as another client's, so its views belong to "
                         + guest.account()
-                        + ", who has no other right"
+                        + ", who has no other right. Open none as an administrator, also not by mariadb-dump: it can run code with the rights of who opens it"
                         + more
                         + Neighbours.ADVICE;
             }

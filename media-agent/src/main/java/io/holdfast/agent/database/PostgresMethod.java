@@ -237,6 +237,10 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         Program dumper = postgres.client("pg_dump", database);
         if (isMarked(postgres, database, monitor)) {
             dump.note(Stored.GUEST, "true");
+            dump.ofStranger(
+                    Long.parseLong(
+                            postgres.sql(
+                                    monitor, named.apply("SELECT pg_database_size($name::name)"))));
             dumper = dumper.forStranger(); // it keeps all definitions and comments in memory
         }
         dump.add(DUMP, dumper.and("--format=custom", "--compress=0", "--exclude-schema=" + MARK));

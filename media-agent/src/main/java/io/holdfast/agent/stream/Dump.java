@@ -1,5 +1,6 @@
 package io.holdfast.agent.stream;
 
+import io.holdfast.agent.piece.Headroom;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.KnownChunk;
 import io.holdfast.agent.piece.PieceWriter;
@@ -26,6 +27,7 @@ public final class Dump {
     private final Context context;
     private final Map<String, ManifestEntry> streams = new HashMap<>();
     private final Map<String, Dump> folders = new HashMap<>();
+    private long mostBytes = Long.MAX_VALUE;
 
     /**
      * What all folders of one source share.
@@ -64,6 +66,11 @@ public final class Dump {
         return context.incremental();
     }
 
+    /** Says that a thief may have made the source, which takes so many bytes. No stream may have more than a hundred times that, and a gigabyte. */
+    public void ofStranger(long sourceBytes) {
+        mostBytes = 100 * sourceBytes + 1_000_000_000;
+    }
+
     /**
      * Stores a stream to its end, and leaves it open.
      *
@@ -73,7 +80,16 @@ public final class Dump {
     public long add(String name, InputStream in) throws IOException {
         List<KnownChunk> chunks = Collections.synchronizedList(new ArrayList<>());
         context.writer().parts().reading(chunks);
-        long size = context.lane().stream(in, Map.of(), chunks);
+        Bounded bounded = new Bounded(in, mostBytes, chunks::size, Headroom.HEAP::spare);
+        long size;
+        try {
+            size = context.lane().stream(bounded, Map.of(), chunks);
+        } finally {
+            if (bounded.wasEnded()) {
+                chunks.clear(); // no part piece keeps them, and the job's other sources need the
+                // memory
+            }
+        }
         put(name, size, chunks.stream().map(KnownChunk::reference).toList());
         monitor().countFile();
         return size;

@@ -481,7 +481,8 @@ class MariaDbIT extends DatabaseServers {
         JobOrder.Builder order = client.order("mariadb://sleeper");
         order.getBackupBuilder().setRunSeconds(4);
 
-        assertThat(failed(client.fixture.run(order.build()))).contains("wrote nothing for 4 s");
+        assertThat(failed(client.fixture.run(order.build())))
+                .containsPattern("wrote nothing for 4 s|max_statement_time");
         while (maria("", "SELECT user FROM information_schema.processlist").contains("holdfast")) {
             Thread.sleep(50);
         }
@@ -532,7 +533,7 @@ class MariaDbIT extends DatabaseServers {
                         forged("CREATE TABLE t (x INT);"), "mariadb://wide", client::foreign));
         client.program(
                 "spy/mariadb",
-                "case \"$*\" in *holdfast_reader*) echo \"asked by $PPID.\" >&2; exit 1; esac; exec /usr/bin/mariadb \"$@\"");
+                "case \"$*\" in *holdfast_reader*--quick*) echo \"asked by $PPID.\" >&2; exit 1; esac; exec /usr/bin/mariadb \"$@\"");
         client.sh(
                 "(cat agent/databases/mariadb.conf; echo programs = $PWD/spy) > agent/databases/mariadb@spy.conf");
 

@@ -400,9 +400,9 @@ class PostgresIT extends DatabaseServers {
         assertThat(client.sh(PG + "postgres -D deb2 -C port")).isEqualTo("15432");
     }
 
-    /** Comments alone can make it take gigabytes. */
+    /** Comments alone can make the program take gigabytes, and one default can make it print 50. */
     @Test
-    void theDumpOfAGuestsDatabaseHasBoundedMemory() throws Exception {
+    void theDumpOfAGuestsDatabaseHasBounds() throws Exception {
         pg("postgres", "CREATE DATABASE wordy");
         client.program(
                 "meter/pg_dump", "echo \"memory $(ulimit -d)\" >&2; exec /usr/bin/pg_dump \"$@\"");
@@ -416,7 +416,12 @@ class PostgresIT extends DatabaseServers {
 
         assertThat(client.backup(source).complete().run().log.toString())
                 .containsPattern("memory \\d+");
-        pg("postgres", "DROP DATABASE wordy");
+
+        pg(
+                "wordy",
+                "CREATE TABLE t AS SELECT generate_series(1, 100000) i; ALTER TABLE t ADD endless text DEFAULT repeat('x', 500000)");
+        assertThat(failed(client.backup(source).run())).contains("may have made it endless");
+        pg("postgres", "DROP DATABASE wordy WITH (FORCE)");
     }
 
     @Test

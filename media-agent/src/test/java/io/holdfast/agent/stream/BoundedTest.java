@@ -1,0 +1,42 @@
+package io.holdfast.agent.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import org.junit.jupiter.api.Test;
+
+class BoundedTest {
+    private static final long LONG = 2L * Bounded.BYTES_A_LOOK;
+
+    private static long read(long mostBytes, int chunks, long spare) throws IOException {
+        InputStream dump =
+                new Blocks() {
+                    private final byte[] block = new byte[1 << 20];
+                    private long left = LONG;
+
+                    @Override
+                    protected byte[] next() {
+                        left -= block.length;
+                        return left < 0 ? new byte[0] : block;
+                    }
+                };
+        return new Bounded(dump, mostBytes, () -> chunks, _ -> spare)
+                .transferTo(OutputStream.nullOutputStream());
+    }
+
+    @Test
+    void aDumpEndsAtItsBound() throws IOException {
+        assertThat(read(LONG, 0, 0)).isEqualTo(LONG);
+        assertThatThrownBy(() -> read(LONG - 1, 0, 0)).hasMessageContaining("endless");
+    }
+
+    @Test
+    void onlyADumpOfManyChunksIsEndedForAFullHeap() throws IOException {
+        assertThat(read(LONG, Bounded.FEW_CHUNKS, 0)).isEqualTo(LONG);
+        assertThat(read(LONG, 500_000, 100 << 20)).isEqualTo(LONG);
+        assertThatThrownBy(() -> read(LONG, 500_000, 1 << 20)).hasMessageContaining("no memory");
+    }
+}
