@@ -31,10 +31,9 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     private static final String DATABASE = "[\\p{L}\\p{N}_$][\\p{L}\\p{N}_$ .-]{0,63}";
     private static final int HEAD_BYTES = 1 << 14;
 
+    /** Each table is in this list, and the server opens no view for it, as it would for that of tables. */
     private static final String BYTES =
-            """
-            SELECT COALESCE(SUM(data_length), 0) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type <> 'VIEW'\
-            """;
+            "SELECT COALESCE(SUM(data_length), 0) FROM information_schema.partitions WHERE table_schema = DATABASE()";
 
     private static final String WITHOUT_TRANSACTIONS =
             """

@@ -482,7 +482,7 @@ class MariaDbIT extends DatabaseServers {
         order.getBackupBuilder().setRunSeconds(4);
 
         assertThat(failed(client.fixture.run(order.build())))
-                .containsPattern("wrote nothing for 4 s|max_statement_time");
+                .contains("guest-dump", "wrote nothing for 4 s");
         while (maria("", "SELECT user FROM information_schema.processlist").contains("holdfast")) {
             Thread.sleep(50);
         }
