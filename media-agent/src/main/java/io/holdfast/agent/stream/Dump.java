@@ -86,8 +86,8 @@ public final class Dump {
             size = context.lane().stream(bounded, Map.of(), chunks);
         } finally {
             if (bounded.wasEnded()) {
-                chunks.clear(); // no part piece keeps them, and the job's other sources need the
-                // memory
+                // No part piece keeps them, and the job's other sources need the memory.
+                chunks.clear();
             }
         }
         put(name, size, chunks.stream().map(KnownChunk::reference).toList());

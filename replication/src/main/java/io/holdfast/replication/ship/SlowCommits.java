@@ -59,7 +59,7 @@ final class SlowCommits {
         return new SlowCommits(look.dividedBy(5), 4, nanos);
     }
 
-    /** That remembers what it has proven, so few commits take long there. */
+    /** A single store remembers what it has proven, so few commits take long there. */
     static SlowCommits atOneStore() {
         return new SlowCommits(Duration.ofSeconds(5), 0, System::nanoTime);
     }
