@@ -351,19 +351,10 @@ class IdentifiersIT {
                 cluster.holdfast::preflight, p -> p.verdict() == PreflightView.Verdict.ALLOWED);
         cluster.holdfast.failover();
         pg("postgres", "DROP DATABASE orders");
-        Commands.Said beside =
-                cluster.holdfast.say("restore", "crit:postgres://orders", "--dry-run");
-        assertThat(beside.exit()).as(beside.toString()).isEqualTo(1);
-        assertThat(beside.toString()).contains("other databases (copy)", "?shared");
-        assertThat(
-                        cluster.says(
-                                6,
-                                "restore",
-                                "crit:postgres://orders",
-                                "--target",
-                                "postgres://orders?shared",
-                                "--dry-run"))
-                .contains("another machine", "?trusted");
+        Commands.Said refused = cluster.holdfast.say("restore", "crit:postgres://orders");
+        assertThat(refused.exit()).as(refused.toString()).isEqualTo(1);
+        assertThat(refused.toString())
+                .contains("another machine", "--target 'postgres://orders?trusted'");
         cluster.says(
                 0, "restore", "crit:postgres://orders", "--target", "postgres://orders?trusted");
         assertThat(pg("orders", "SELECT count(*) FROM t")).isEqualTo("10000");

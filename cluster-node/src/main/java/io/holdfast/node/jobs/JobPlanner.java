@@ -504,7 +504,6 @@ public final class JobPlanner {
                                         .revokedSince()
                                         .test(row.client(), row.backupTimeMicros()))
                         .setElsewhere(NamedSources.isFromElsewhere(row, job))
-                        .addAllOwnSource(NamedSources.ownAtTarget(lookup, row, job))
                         .setTrusted(pair.output().has("trusted"))
                         .setDryRun(pair.output().params().contains(DRY_RUN));
         pair.output().param(FROM).ifPresent(restore::setFrom);

@@ -114,31 +114,6 @@ final class NamedSources {
                 || dumped.filter(input -> !server(input).equals(server(output))).isPresent();
     }
 
-    /**
-     * The databases that a dump may have as neighbours: its own client's, on the server that gets it. The record says which
-     * these are, since a piece may be a thief's. None where another client restores it.
-     */
-    static List<String> ownAtTarget(RecordView lookup, CatalogRecord row, JobRecord restore) {
-        Identifier output = restore.job().pairs().getFirst().output();
-        Optional<Source> target = Source.of(output).filter(named -> !named.isTree());
-        if (target.isEmpty() || !restore.client().equals(row.client())) {
-            return List.of();
-        }
-        return lookup.client(row.client()).stream()
-                .flatMap(client -> client.view().sources().stream())
-                .filter(Source::isNamed)
-                .map(Source::parse)
-                .filter(source -> readsDumpsOf(target.get().method(), source.method()))
-                .filter(source ->
-                        server(source.identifier(output.endpoint(), "READ")).equals(server(output)))
-                .map(Source::what)
-                .toList();
-    }
-
-    private static boolean readsDumpsOf(String method, String other) {
-        return method.equals(other) || MYSQL.contains(method) && MYSQL.contains(other);
-    }
-
     private static List<String> server(Identifier identifier) {
         return List.of(
                 identifier.param("IP").orElse(""), identifier.param("server").orElse("main"));
@@ -150,7 +125,8 @@ final class NamedSources {
         String path = path(row, from);
         Optional<String> source = sourceAt(row, path);
         String method = source.map(Source::parse).map(Source::method).orElse(Source.FILES);
-        if (!readsDumpsOf(target.method(), method)) {
+        if (!method.equals(target.method())
+                && !(MYSQL.contains(method) && MYSQL.contains(target.method()))) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "%s of piece %s cannot be restored to %s: it is no backup of that method"

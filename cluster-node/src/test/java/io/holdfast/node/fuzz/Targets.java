@@ -198,8 +198,7 @@ final class Targets {
                                                 MariaDbEvents.inDump(
                                                         new ByteArrayInputStream(bytes),
                                                         MariaDbEvents.Change.DISABLE),
-                                                "shop",
-                                                false)
+                                                "shop")
                                         .readAllBytes(),
                         Set.of()));
     }

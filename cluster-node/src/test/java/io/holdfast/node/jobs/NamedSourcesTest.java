@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.proto.v1.BackupOrder;
-import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.tls.Revocation;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.node.api.ApiException;
@@ -174,29 +173,15 @@ class NamedSourcesTest {
     }
 
     private boolean isElsewhere(CatalogRecord row, String target) {
-        return order(row, restore(row, target, "")).getElsewhere();
-    }
-
-    private RestoreOrder order(CatalogRecord row, JobRecord job) {
+        JobRecord job = restore(row, target, "");
         return JobPlanner.restoreOrder(
                         cluster.lookup(),
                         job,
                         row,
                         TestCluster.chunkId(1),
                         Wire.context(TestCluster.CLUSTER, job.epoch(), new UUID(5, 5)))
-                .getRestore();
-    }
-
-    @Test
-    void theRecordSaysWhichDatabasesOfAServerAreTheClientsOwn() {
-        CatalogRecord row = piece("postgres://orders");
-        piece("/etc", "postgres://sales", "postgres://old?server:far", "mariadb://shop");
-        JobRecord home = restore(row, "postgres://copy", "");
-
-        assertThat(order(row, home).getOwnSourceList()).containsExactly("sales");
-        assertThat(order(row, restore(row, "postgres://copy?server:far", "")).getOwnSourceList())
-                .containsExactly("old");
-        assertThat(order(row, restore(row, "/new", "")).getOwnSourceList()).isEmpty();
+                .getRestore()
+                .getElsewhere();
     }
 
     @Test

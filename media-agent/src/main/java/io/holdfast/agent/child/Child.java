@@ -1,6 +1,6 @@
 package io.holdfast.agent.child;
 
-import io.holdfast.agent.OwnJvm;
+import io.holdfast.agent.MethodHost;
 import io.holdfast.agent.files.ListJob;
 import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.agent.piece.JobFailed;
@@ -13,12 +13,23 @@ import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.chunk.StoreException;
 import java.io.EOFException;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /** One child process, as its agent sees it. However that ends, the agent goes on. For one thread. */
 final class Child implements AutoCloseable {
+    /** The agent's options that say how fast a JVM is, and where it finds things. Others may name a port or a file to write. */
+    private static final Pattern INHERITED =
+            Pattern.compile(
+                    "-XX:(Tier|CompileCommand|AOTCache=|\\+UnlockDiagnostic|-AOTAdapterCaching).*"
+                            + "|-D(java\\.library\\.path|java\\.io\\.tmpdir|holdfast\\.|logback\\.|org\\.slf4j\\.).*");
+
     /** The exit code of a JVM whose heap is full. */
     private static final int OUT_OF_MEMORY = 3;
 
@@ -34,11 +45,34 @@ final class Child implements AutoCloseable {
     Child(FrameSource storage, long heapBytes) throws IOException {
         this.heapBytes = heapBytes;
         this.process =
-                new ProcessBuilder(OwnJvm.command(ChildMain.class, heapBytes))
+                new ProcessBuilder(command(heapBytes))
                         .redirectError(ProcessBuilder.Redirect.INHERIT)
                         .start();
         this.pipe = new Pipe(process.getInputStream(), process.getOutputStream());
         this.relay = new FrameRelay(storage, pipe);
+    }
+
+    private static List<String> command(long heapBytes) {
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
+        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+                .filter(INHERITED.asMatchPredicate())
+                .forEach(command::add);
+        command.addAll(
+                List.of(
+                        "-Xmx" + (heapBytes >> 20) + "m",
+                        "-XX:+ExitOnOutOfMemoryError",
+                        "-XX:+UseSerialGC",
+                        "-XX:-UsePerfData",
+                        "-Xlog:disable", // its standard output is the pipe
+                        "-XX:+DisplayVMOutputToStderr",
+                        "--enable-native-access=ALL-UNNAMED",
+                        "--sun-misc-unsafe-memory-access=allow",
+                        "-D" + MethodHost.AGENT_PID + "=" + ProcessHandle.current().pid(),
+                        "-cp",
+                        System.getProperty("java.class.path", ""),
+                        ChildMain.class.getName()));
+        return command;
     }
 
     /**

@@ -48,8 +48,7 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
                             isMySql ? "--ssl-mode=VERIFY_IDENTITY" : "--ssl-verify-server-cert");
         }
         if (!guest.isEmpty()) {
-            return program.forStranger()
-                    .and("--user=" + guest)
+            return program.and("--user=" + guest)
                     .with("MYSQL_PWD", password)
                     .as(Server.ifRoot("nobody"));
         }
@@ -123,50 +122,10 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
         return rows(monitor, database, query).stream().map(List::getFirst).toList();
     }
 
-    /** All but its own. */
-    List<String> databases(JobMonitor monitor) throws IOException {
-        return names(monitor, "", "SELECT HEX(schema_name) FROM information_schema.schemata")
-                .stream()
-                .filter(name -> !OF_THE_SERVER.contains(name))
-                .toList();
-    }
-
-    /** Whether one of these has just that name. */
+    /** Whether a database has just that name. */
     boolean has(JobMonitor monitor, String database) throws IOException {
-        return databases(monitor).contains(database);
-    }
-
-    /** Lets a guest in no more, and ends its sessions: a dump can give it a password that its writer knows. */
-    void lockOut(MariaDb guest, JobMonitor monitor) throws IOException {
-        sql(
-                monitor,
-                "",
-                "ALTER USER "
-                        + guest.account()
-                        + " ACCOUNT LOCK; /*M! KILL USER '"
-                        + guest.guest()
-                        + "' */");
-    }
-
-    /**
-     * Locks a guest out, and disables its events, however its dump has worded them. Each keeps its definer: without that word it
-     * would become the administrator's.
-     */
-    void dismiss(MariaDb guest, String database, JobMonitor monitor) throws IOException {
-        sql(monitor, "", "REVOKE EVENT ON " + inGrant(database) + ".* FROM " + guest.account());
-        lockOut(guest, monitor);
-        String live =
-                "SELECT HEX(event_name) FROM information_schema.events WHERE event_schema = DATABASE() AND status <> 'DISABLED'";
-        StringBuilder alters = new StringBuilder();
-        for (String event : names(monitor, database, live)) {
-            alters.append(
-                    "ALTER DEFINER = %s EVENT %s DISABLE; "
-                            .formatted(guest.account(), quoted(event)));
-        }
-        if (!names(monitor, database, alters + live).isEmpty()) {
-            throw new JobFailed(
-                    "The events of this dump cannot be disabled; nothing was restored. Restore it as files, and read it");
-        }
+        return names(monitor, "", "SELECT HEX(schema_name) FROM information_schema.schemata")
+                .contains(database);
     }
 
     private static String inGrant(String database) {
@@ -185,25 +144,18 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
 
     /** The server as a user reaches it who is yet to be {@linkplain #admit admitted}. */
     MariaDb as(String user) {
-        return as(user, Restoring.password());
+        return new MariaDb(server, isMySql, user, Restoring.password());
     }
 
-    /** The server as a user reaches it. */
-    MariaDb as(String user, String secret) {
-        return new MariaDb(server, isMySql, user, secret);
-    }
-
-    /** Makes a user who has some rights in one database, and no others. */
-    void admit(MariaDb user, String rights, String database, JobMonitor monitor)
-            throws IOException {
+    /** Makes a user who has all rights in one database, and no others. */
+    void admit(MariaDb user, String database, JobMonitor monitor) throws IOException {
         sql(
                 monitor,
                 "",
-                "CREATE USER %s IDENTIFIED BY '%s'; GRANT %s ON %s.* TO %s"
+                "CREATE USER %s IDENTIFIED BY '%s'; GRANT ALL ON %s.* TO %s"
                         .formatted(
                                 user.account(),
                                 user.password(),
-                                rights,
                                 inGrant(database),
                                 user.account()));
     }

@@ -31,10 +31,6 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     private static final String DATABASE = "[\\p{L}\\p{N}_$][\\p{L}\\p{N}_$ .-]{0,63}";
     private static final int HEAD_BYTES = 1 << 14;
 
-    /** Each table is in this list, and the server opens no view for it, as it would for that of tables. */
-    private static final String BYTES =
-            "SELECT COALESCE(SUM(data_length), 0) FROM information_schema.partitions WHERE table_schema = DATABASE()";
-
     private static final String WITHOUT_TRANSACTIONS =
             """
             SELECT HEX(table_name) FROM information_schema.tables t JOIN information_schema.engines e ON t.engine = e.engine
@@ -48,7 +44,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(List.of(Neighbours.SHARED), Server.CHOOSING)
+        return StreamMethod.restoring(List.of(), Server.CHOOSING)
                 .and(List.of(), List.of(Logs.UNTIL));
     }
 
@@ -57,12 +53,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         String database = database(input);
         return dump -> {
             try {
-                MariaDb server = server(input);
-                boolean marked = new Guests(home, server, database).isMarked(dump.monitor());
-                if (marked) {
-                    dump.note(Stored.GUEST, "true");
-                }
-                dump(server, input, marked, dump);
+                dump(server(input), database, dump);
             } catch (JobFailed e) {
                 throw withNextStep(e);
             }
@@ -88,18 +79,12 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         }
         Optional<Instant> until = Logs.until(output);
         return stored -> {
-            Guests guests = new Guests(home, server(output), database);
-            Neighbours neighbours =
-                    Neighbours.of(output, () -> guests.server().databases(stored.monitor()));
-            String done = load(guests, neighbours, until, stored);
-            if (stored.trusted() && !stored.dryRun()) {
-                guests.unmark();
-            }
-            return done;
+            stored.requireTrusted(Restoring.RUNS_AS_CODE);
+            return load(server(output), database, until, stored);
         };
     }
 
-    MariaDb server(Identifier identifier) throws IOException {
+    private MariaDb server(Identifier identifier) throws IOException {
         return new MariaDb(Server.of(home, name, identifier), name.equals("mysql"), "", "");
     }
 
@@ -112,9 +97,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         return identifier.location();
     }
 
-    private void dump(MariaDb server, Identifier input, boolean marked, Dump dump)
-            throws IOException {
-        String database = input.location();
+    private static void dump(MariaDb server, String database, Dump dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         dump.note("name", database);
         dump.note("collation", server.sql(monitor, database, "SELECT @@collation_database"));
@@ -128,19 +111,8 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                             + " has no transactions");
         }
         boolean locks = !unsafe.isEmpty();
-        String position;
-        if (marked) {
-            // Alone, the dump program needs rights on the whole server, and may lock all of it
-            // while a stranger's view sleeps.
-            try (MariaDbReaders readers = MariaDbReaders.confined(server, database, dump)) {
-                dump.ofStranger(Long.parseLong(readers.ofTables().sql(monitor, database, BYTES)));
-                position =
-                        add(dump.open(GuestsDumpMain.of(this, input, readers, locks)), logs, dump);
-            }
-        } else {
-            position =
-                    add(statements(server, database, locks, logs.isPresent(), monitor), logs, dump);
-        }
+        String position =
+                add(statements(server, database, locks, logs.isPresent(), monitor), logs, dump);
         if (logs.isEmpty()) {
             return;
         }
@@ -169,7 +141,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         if (MariaDbTable.mayBeInexact(server, database, monitor)) {
             List<MariaDbTable> tables = MariaDbTable.of(server, database, monitor);
             if (tables.stream().anyMatch(MariaDbTable::isInexact)) {
-                return MariaDbRows.open(server, server, database, tables, locks, monitor);
+                return MariaDbRows.open(server, database, tables, locks, monitor);
             }
         }
         return server.dumper()
@@ -188,29 +160,16 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     }
 
     private static String load(
-            Guests guests, Neighbours neighbours, Optional<Instant> until, Stored stored)
+            MariaDb server, String database, Optional<Instant> until, Stored stored)
             throws IOException {
-        MariaDb server = guests.server();
-        String database = guests.database();
         JobMonitor monitor = stored.monitor();
         String what = "Database " + database;
         boolean exists = server.has(monitor, database);
         Restoring.requireFree(stored, exists, what);
-        if (stored.foreign() && (exists || until.isPresent())) {
-            throw new JobFailed(
-                    "This backup counts as another client's: it can be restored only under a new name, and without --until,"
-                            + " because logs can write to any database. Nothing was restored");
-        }
-        neighbours.requireNone(stored, database);
         if (exists) {
-            MariaDbSwap.requireReplaceable(guests, monitor);
+            MariaDbSwap.requireReplaceable(server, database, monitor);
         }
         Stored base = Logs.base(stored, until);
-        if (base.foreign() && until.isPresent()) {
-            throw new JobFailed(
-                    "--until begins with the dump before this one, and nothing was restored. "
-                            + base.doubt().orElse(""));
-        }
         String collation = Restoring.word(base, "collation");
         String original =
                 base.note("name")
@@ -223,48 +182,12 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             return told;
         }
         try (Restoring restoring = new Restoring(stored)) {
-            // What a thief has written is never dumped again and run with more rights, as a move
-            // would.
-            String fresh = stored.foreign() ? database : restoring.name("new");
-            if (stored.foreign()) {
-                guests.mark(restoring);
-            }
+            String fresh = restoring.name("new");
             create(server, fresh, collation, restoring);
-            neighbours.requireNone(stored, fresh);
             InputStream script =
-                    MariaDbScript.of(
-                            MariaDbEvents.inDump(
-                                    base.open(DUMP),
-                                    stored.foreign() ? Change.DISABLE : Change.PARK),
-                            original,
-                            !stored.foreign());
+                    MariaDbScript.of(MariaDbEvents.inDump(base.open(DUMP), Change.PARK), original);
             boolean renamed = !database.equals(original);
             MariaDbCaveats caveats = new MariaDbCaveats(server, fresh, monitor);
-            if (stored.foreign()) {
-                MariaDb guest = guest(server, fresh, restoring);
-                GuestsXa xa = new GuestsXa(server, guest, fresh, monitor);
-                restoring.unlessDone("An XA transaction", xa::rollBack);
-                restoring.unlessDone(
-                        "A session of " + guest.account(),
-                        lasting -> server.lockOut(guest, lasting));
-                guest.client(fresh).run(monitor, script);
-                server.dismiss(guest, fresh, monitor);
-                if (xa.rollBack(monitor)) {
-                    throw new JobFailed(
-                            "This dump leaves an XA transaction prepared, as no dump program does. That is rolled back, and"
-                                    + " nothing was restored. Restore it as files, and read it");
-                }
-                guests.requireNoViewsOfInvokers(monitor);
-                guests.requireNoFilesElsewhere(restoring, monitor);
-                String more = caveats.disabledEvents();
-                restoring.done();
-                return told
-                        + ". It counts as another client's, so its views belong to "
-                        + guest.account()
-                        + ", who has no other right. Open none as an administrator, also not by mariadb-dump: it can run code with the rights of who opens it"
-                        + more
-                        + Neighbours.ADVICE;
-            }
             server.client(fresh).run(monitor, script);
             if (until.isPresent()) {
                 MariaDb guest = guest(server, fresh, restoring);
@@ -276,7 +199,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                 create(server, database, collation, restoring);
             }
             new MariaDbSwap(server, restoring)
-                    .replace(guests, fresh, renamed ? Change.DISABLE : Change.WAKE, monitor);
+                    .replace(database, fresh, renamed ? Change.DISABLE : Change.WAKE, monitor);
             return told + more;
         }
     }
@@ -296,7 +219,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     private static MariaDb guest(MariaDb server, String database, Restoring restoring)
             throws IOException {
         MariaDb guest = server.as(restoring.name("guest"));
-        server.admit(guest, "ALL", database, restoring.lasting());
+        server.admit(guest, database, restoring.lasting());
         restoring.unlessDone(
                 "User " + guest.account(),
                 lasting -> server.sql(lasting, "", "DROP USER IF EXISTS " + guest.account()));

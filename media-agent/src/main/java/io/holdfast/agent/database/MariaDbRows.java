@@ -20,7 +20,6 @@ import java.util.stream.Collectors;
 
 /**
  * The dump of a database that has values which the dump program would change: FLOATs, or text in an old character set.
- * Also that of a stranger's database, in a {@link GuestsDumpMain}.
  * The dump program writes only the definitions here.
  *
  * <p>One session of the client program reads the rows of all tables, of one moment, and this stream makes
@@ -71,12 +70,10 @@ final class MariaDbRows extends Blocks {
     /**
      * Begins the dump. It says where it stands in the binary log as the dump program does. The caller closes it.
      *
-     * @param ofRoutines who reads the routines
      * @param locks whether writers must wait, because a table has no transactions
      */
     static InputStream open(
             MariaDb server,
-            MariaDb ofRoutines,
             String database,
             List<MariaDbTable> tables,
             boolean locks,
@@ -96,14 +93,7 @@ final class MariaDbRows extends Blocks {
             rows.out.append(rows.position());
             // After the moment of the rows, so that no sequence is behind them.
             rows.out.append(
-                    definitions(
-                            ofRoutines,
-                            database,
-                            monitor,
-                            "--no-create-info",
-                            "--routines",
-                            "--skip-triggers"));
-            rows.out.append(definitions(server, database, monitor, "--skip-triggers"));
+                    definitions(server, database, monitor, "--routines", "--skip-triggers"));
             rows.last =
                     "SET autocommit = 1;\n"
                             + definitions(
@@ -136,11 +126,7 @@ final class MariaDbRows extends Blocks {
     private static String definitions(
             MariaDb server, String database, JobMonitor monitor, String... which)
             throws IOException {
-        Program dumper =
-                server.dumper()
-                        .and("--no-data", "--skip-lock-tables")
-                        .and("--loose-max-statement-time=" + MariaDbReaders.mostSeconds(monitor))
-                        .and(which);
+        Program dumper = server.dumper().and("--no-data", "--skip-lock-tables").and(which);
         return chars(dumper.and("--", database).bytes(monitor, ""));
     }
 

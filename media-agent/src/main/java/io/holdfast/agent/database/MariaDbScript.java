@@ -10,8 +10,6 @@ import java.util.regex.Pattern;
 /**
  * A dump of MariaDB, as it is loaded into a database of any name. It takes the old name out of the three places where the dump
  * has it, and joins rows: a dump has one statement for each row, so that a new row moves no other, and loads slowly that way.
- *
- * <p>This protects nobody. What a thief's dump can do is limited by the user who loads it.
  */
 public final class MariaDbScript implements Lines.Filter {
     private static final int MOST_JOINED = 1 << 18;
@@ -19,34 +17,27 @@ public final class MariaDbScript implements Lines.Filter {
     private static final Pattern ROW =
             Pattern.compile("INSERT INTO " + NAME + " (?:\\([^()']*+\\) )?VALUES ");
     private static final Pattern ALTER = Pattern.compile("^ALTER DATABASE " + NAME + " ");
-    private static final Pattern DEFINER =
-            Pattern.compile("DEFINER=" + NAME + "(?:@" + NAME + ")?");
-    private static final Pattern INVOKER =
-            Pattern.compile("^(/\\*!50013 DEFINER=CURRENT_USER SQL SECURITY )INVOKER");
     private static final Pattern TRIGGER_BODY = Pattern.compile("(?i)\\bEACH\\s+ROW\\b");
 
     private final Pattern qualifier;
     private final Pattern sequence;
-    private final boolean keepsDefiners;
     private final StringBuilder rows = new StringBuilder();
     private String insert = "";
     private boolean inCode;
     private boolean inTriggerHead;
 
-    private MariaDbScript(String database, boolean keepsDefiners) {
+    private MariaDbScript(String database) {
         this.qualifier = qualifier(database);
         this.sequence = Pattern.compile("\\b(nextval|lastval|setval)\\(" + qualifier.pattern());
-        this.keepsDefiners = keepsDefiners;
     }
 
     /**
      * Filters a dump.
      *
      * @param database of which it was made
-     * @param keepsDefiners else views and routines get the rights of who loads them, views also where they had their invoker's
      */
-    public static InputStream of(InputStream dump, String database, boolean keepsDefiners) {
-        return new Lines(dump, new MariaDbScript(database, keepsDefiners));
+    public static InputStream of(InputStream dump, String database) {
+        return new Lines(dump, new MariaDbScript(database));
     }
 
     /** Finds a database's name before that of a table, in a line of {@link Lines}. */
@@ -80,10 +71,6 @@ public final class MariaDbScript implements Lines.Filter {
         }
         inTriggerHead |= inCode && line.startsWith("/*!50003 CREATE*/");
         String result = ALTER.matcher(line).replaceFirst("ALTER DATABASE ");
-        if (!keepsDefiners && (line.startsWith("/*!5") || line.startsWith("CREATE DEFINER="))) {
-            result = DEFINER.matcher(result).replaceFirst("DEFINER=CURRENT_USER");
-            result = INVOKER.matcher(result).replaceFirst("$1DEFINER");
-        }
         if (inTriggerHead) {
             Matcher body = TRIGGER_BODY.matcher(result);
             inTriggerHead = !body.find();

@@ -52,13 +52,9 @@ final class MariaDbSwap {
         this.lasting = restoring.lasting();
     }
 
-    /**
-     * Refuses a database to whose tables another one has foreign keys, for these would follow the old tables, and one that may
-     * hold a stranger's code. Opens no view.
-     */
-    static void requireReplaceable(Guests guests, JobMonitor monitor) throws IOException {
-        MariaDb server = guests.server();
-        String target = guests.database();
+    /** Refuses a database to whose tables another one has foreign keys, for these would follow the old tables. */
+    static void requireReplaceable(MariaDb server, String target, JobMonitor monitor)
+            throws IOException {
         List<String> keys = server.names(monitor, target, KEYS_OF_OTHERS);
         if (!keys.isEmpty()) {
             throw new JobFailed(
@@ -66,24 +62,16 @@ final class MariaDbSwap {
                                     + " Restore under another name; or drop these keys, restore, and add them again")
                             .formatted(target, Names.some(keys)));
         }
-        if (!server.rows(monitor, target, CODE + " LIMIT 1").isEmpty()
-                && guests.isMarked(monitor)) {
-            throw new JobFailed(
-                    ("Database %s stays as it is: it may hold another client's code, which a replacement would run with an"
-                                    + " administrator's rights. Restore under another name, or give it up first: DROP DATABASE %s")
-                            .formatted(target, quoted(target)));
-        }
     }
 
     /**
-     * Makes the database of {@code guests} what {@code fresh} is, ends the restore, and drops what is left of both.
+     * Makes {@code target} what {@code fresh} is, ends the restore, and drops what is left of both.
      *
      * @param events what becomes of those that are parked in {@code fresh}
      */
-    void replace(Guests guests, String fresh, MariaDbEvents.Change events, JobMonitor monitor)
+    void replace(String target, String fresh, MariaDbEvents.Change events, JobMonitor monitor)
             throws IOException {
-        String target = guests.database();
-        requireReplaceable(guests, monitor); // again: the load may have taken hours
+        requireReplaceable(server, target, monitor); // again: the load may have taken hours
         byte[] newCode =
                 MariaDbEvents.inDump(new ByteArrayInputStream(code(fresh, monitor)), events)
                         .readAllBytes();
@@ -100,7 +88,7 @@ final class MariaDbSwap {
         List<String> newTables = tables(fresh, "<> 'VIEW'");
         List<List<String>> defaults = defaultsOfSequences(fresh);
         String oldCollation = collation(target);
-        requireReplaceable(guests, monitor); // and the dumps of the code minutes
+        requireReplaceable(server, target, monitor); // and the dumps of the code minutes
         dropCode(fresh);
         monitor.checkCancelled();
 
@@ -168,7 +156,7 @@ final class MariaDbSwap {
             throws IOException {
         server.sql(lasting, database, "ALTER DATABASE COLLATE '" + collation + "'");
         server.client(database)
-                .run(lasting, MariaDbScript.of(new ByteArrayInputStream(code), madeOf, true));
+                .run(lasting, MariaDbScript.of(new ByteArrayInputStream(code), madeOf));
     }
 
     private void dropCode(String database) throws IOException {

@@ -190,12 +190,7 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
 
     private static String load(Server server, Path folder, Optional<Instant> until, Stored stored)
             throws IOException {
-        if (stored.foreign()) {
-            throw new JobFailed(
-                    "A data folder holds commands that its server runs, and this one is another client's; nothing was"
-                            + " restored. If you trust it, restore it as files, and unpack "
-                            + BASE);
-        }
+        stored.requireTrusted("A data folder holds commands that its server runs");
         Stored base = Logs.base(stored, until);
         boolean exists = Files.exists(folder);
         try (Stream<Path> entries = exists ? Files.list(folder) : Stream.empty()) {

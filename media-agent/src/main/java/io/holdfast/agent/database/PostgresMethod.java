@@ -33,12 +33,6 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
     /** What the archive has of a database only under its own name. For {@code psql --set db=NAME}. */
     private static final String PROPERTIES = "database.sql";
 
-    /**
-     * An empty schema that marks a database into which a stranger's dump was loaded. It is not the guest's, who so cannot drop it,
-     * and it stays with the database when that is renamed, copied or given to another owner.
-     */
-    private static final String MARK = "holdfast_guest";
-
     private static final int MOST_BYTES = 4 << 20;
 
     private static final String LOCALE =
@@ -49,11 +43,11 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
             """;
 
     /**
-     * Every role may set things for itself in every database, also in one that it cannot enter. So a backup has no settings of a
-     * guest of another database, and no endless ones of any role.
+     * Every role may set things for itself in every database, also in one that it cannot enter. So a backup has no endless
+     * settings of such a role.
      */
     private static final String KEPT_SETTING =
-            "(setrole IN (0, datdba) OR pg_get_userbyid(setrole) !~ '^holdfast_guest_' AND octet_length(setconfig::text) <= 65536)";
+            "(setrole IN (0, datdba) OR octet_length(setconfig::text) <= 65536)";
 
     private static final String ROLES_LEFT_OUT =
             """
@@ -119,57 +113,6 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
             END $$\
             """;
 
-    /** Its sessions are ended first: one that has changed its own role, and sleeps, would hold up all that follows. */
-    private static final String LOCK_OUT =
-            """
-            SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '%1$s'; SET lock_timeout = '60s';
-            ALTER ROLE %1$s NOLOGIN PASSWORD NULL; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '%1$s';
-            SELECT format('ALTER ROLE %1$s IN DATABASE %%I RESET ALL', datname) FROM pg_db_role_setting, pg_database d
-            WHERE setdatabase = d.oid AND setrole = '%1$s'::regrole \\gexec
-            """;
-
-    /** Sets {@code :ending}, which ends the workers in a guest's database: one may be in his code already, and deaf to a cancel. */
-    private static final String BESIDE_AUTOVACUUM =
-            """
-            SET ROLE NONE; SET search_path = pg_catalog; SET client_min_messages = error; SET lock_timeout = '60s';
-            SELECT $$DO 'BEGIN PERFORM pg_terminate_backend(pid) FROM pg_stat_activity
-              WHERE datname = current_database() AND backend_type = ''autovacuum worker''; END'$$ AS ending \\gset
-            """;
-
-    /** What a BRIN index has asked for, a worker computes though autovacuum is off. Only an index that is gone is left alone. Prints them. */
-    private static final String NO_SUMMARIES =
-            BESIDE_AUTOVACUUM
-                    + """
-                    SELECT $$SELECT c.oid::regclass AS name FROM pg_class c JOIN pg_index ON indexrelid = c.oid JOIN pg_am a ON a.oid = relam
-                      WHERE amname = 'brin' AND NOT relispartition AND (indexprs IS NOT NULL OR indpred IS NOT NULL)
-                        AND EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid
-                          AND refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass, 'pg_type'::regclass))$$ AS indexes \\gset
-                    SELECT name FROM (:indexes) i ORDER BY name::text;
-                    SELECT :'ending', format('DROP INDEX %s', name) FROM (:indexes) i \\gexec
-                    """;
-
-    /**
-     * Autovacuum computes expressions as the table's owner, who need not log in for that. Those of an index that uses nothing
-     * but the server's own functions are immutable, and stay; those of statistics can be anything. It also calls a range type's
-     * {@code subtype_diff}, however deep in a column's type that is. Against wraparound it comes though it is off, and then
-     * analyses too: so it gets a threshold that no table reaches, and the dump does not choose that day. Prints the tables.
-     */
-    private static final String NO_AUTOVACUUM =
-            BESIDE_AUTOVACUUM
-                    + """
-                    SELECT $$SELECT oid::regclass AS name FROM pg_class WHERE relkind IN ('r', 'm') AND oid IN (
-                      SELECT stxrelid FROM pg_statistic_ext s WHERE to_jsonb(s)->>'stxexprs' IS NOT NULL
-                      UNION SELECT attrelid FROM pg_attribute WHERE atttypid >= 16384 AND attrelid >= 16384
-                        AND EXISTS (SELECT FROM pg_range WHERE rngtypid >= 16384 AND rngsubdiff::oid <> 0)
-                      UNION SELECT indrelid FROM pg_index JOIN pg_depend ON classid = 'pg_class'::regclass AND objid = indexrelid
-                      WHERE (indexprs IS NOT NULL OR indpred IS NOT NULL)
-                        AND refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass, 'pg_type'::regclass))$$ AS tables \\gset
-                    SELECT :'ending', format('ALTER TABLE %s SET (autovacuum_enabled = false, autovacuum_analyze_threshold = 2147483647,
-                      autovacuum_analyze_scale_factor = 100), RESET (autovacuum_freeze_max_age, autovacuum_multixact_freeze_max_age)', name) FROM (:tables) t \\gexec
-                    :ending;
-                    SELECT name FROM (:tables) t ORDER BY name::text;
-                    """;
-
     @Override
     public String name() {
         return Postgres.KIND;
@@ -182,7 +125,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(List.of(Neighbours.SHARED), Server.CHOOSING)
+        return StreamMethod.restoring(List.of(), Server.CHOOSING)
                 .and(List.of(), List.of(Logs.UNTIL));
     }
 
@@ -203,10 +146,8 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                     "Choose a backup with --at. For any moment, back up the source pgbase://main");
         }
         return stored -> {
-            Postgres postgres = new Postgres(Server.of(home, name(), output));
-            Neighbours neighbours =
-                    Neighbours.of(output, () -> postgres.databases(stored.monitor()));
-            return load(postgres, database, neighbours, stored);
+            stored.requireTrusted(Restoring.RUNS_AS_CODE);
+            return load(new Postgres(Server.of(home, name(), output)), database, stored);
         };
     }
 
@@ -234,19 +175,10 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         if (!locale[3].isEmpty()) {
             dump.note("icu", locale[3]);
         }
-        Program dumper = postgres.client("pg_dump", database);
-        if (isMarked(postgres, database, monitor)) {
-            dump.note(Stored.GUEST, "true");
-            dump.ofStranger(
-                    Long.parseLong(
-                            postgres.sql(
-                                    monitor, named.apply("SELECT pg_database_size($name::name)"))));
-            dumper = dumper.forStranger(); // it keeps all definitions and comments in memory
-        }
-        dump.add(DUMP, dumper.and("--format=custom", "--compress=0", "--exclude-schema=" + MARK));
+        dump.add(DUMP, postgres.client("pg_dump", database).and("--format=custom", "--compress=0"));
         for (String role : postgres.sql(monitor, named.apply(ROLES_LEFT_OUT)).lines().toList()) {
             monitor.warn(
-                    "The settings of role %s are left out: it is a guest of another database, or they have more than 64 KiB. To remove them: ALTER ROLE %s IN DATABASE %s RESET ALL"
+                    "The settings of role %s are left out: they have more than 64 KiB. To remove them: ALTER ROLE %s IN DATABASE %s RESET ALL"
                             .formatted(role, role, quoted(database)));
         }
         dump.add(ROLES, postgres.sql(monitor, named.apply(USED_ROLES)).getBytes(UTF_8));
@@ -256,55 +188,30 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         }
     }
 
-    /** A guest may have chosen the database's {@code search_path}. */
-    private static boolean isMarked(Postgres postgres, String database, JobMonitor monitor)
-            throws IOException {
-        return !postgres.psql(database)
-                .text(
-                        monitor,
-                        "SET search_path = pg_catalog; SELECT count(*) FROM pg_namespace WHERE nspname = '"
-                                + MARK
-                                + "';\n")
-                .equals("0");
-    }
-
-    private static String load(
-            Postgres postgres, String database, Neighbours neighbours, Stored stored)
+    private static String load(Postgres postgres, String database, Stored stored)
             throws IOException {
         JobMonitor monitor = stored.monitor();
         String what = "Database " + database;
         String locale = locale(stored);
-        boolean foreign = stored.foreign();
         boolean exists =
                 !postgres.sql(
                                 monitor,
                                 "SELECT 1 FROM pg_database WHERE datname = " + text(database))
                         .isEmpty();
         Restoring.requireFree(stored, exists, what);
-        neighbours.requireNone(stored, database);
         if (stored.dryRun()) {
             return Restoring.told(stored, exists, what)
                     + (exists ? ", and its sessions ended" : "");
         }
         try (Restoring restoring = new Restoring(stored)) {
             String fresh = restoring.name("new");
-            String guest = restoring.name("guest");
-            if (foreign) {
-                createRole(postgres, guest, restoring);
-            } else {
-                createMissingRoles(postgres, stored, restoring);
-            }
+            createMissingRoles(postgres, stored, restoring);
             restoring.unlessDone("Database " + fresh, lasting -> drop(postgres, fresh, lasting));
             postgres.sql(
                     restoring.lasting(),
                     "CREATE DATABASE %s TEMPLATE template0 %s; REVOKE ALL ON DATABASE %s FROM PUBLIC"
                             .formatted(fresh, locale, fresh));
-            if (foreign) {
-                neighbours.requireNone(stored, database, fresh);
-                fillAsGuest(postgres, fresh, guest, stored, restoring);
-            } else {
-                fill(postgres, fresh, stored);
-            }
+            fill(postgres, fresh, stored);
             monitor.checkCancelled();
             String old = restoring.name("old");
             postgres.sql(
@@ -320,13 +227,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                         "The replaced database, now " + old + ",",
                         lasting -> drop(postgres, old, lasting));
             }
-            return Restoring.told(stored, exists, what)
-                    + (foreign
-                            ? ". It counts as another client's, so all in it belongs to role "
-                                    + guest
-                                    + ", which has no other right"
-                                    + Neighbours.ADVICE
-                            : "");
+            return Restoring.told(stored, exists, what);
         }
     }
 
@@ -343,7 +244,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
 
     private static void drop(Postgres postgres, String database, JobMonitor monitor)
             throws IOException {
-        // A guest can make its database a template, which nobody can drop.
+        // Nobody can drop a template.
         postgres.sql(
                 monitor,
                 """
@@ -379,72 +280,16 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         }
     }
 
-    private static Program restorer(Postgres postgres, String database) {
-        return postgres.client("pg_restore", database)
-                .and("--exit-on-error", "--dbname=" + database);
-    }
-
     private static void fill(Postgres postgres, String database, Stored stored) throws IOException {
-        stored.feed(DUMP, restorer(postgres, database));
+        stored.feed(
+                DUMP,
+                postgres.client("pg_restore", database)
+                        .and("--exit-on-error", "--dbname=" + database));
         postgres.psql(database).text(stored.monitor(), "ANALYZE;");
         Program properties = postgres.psql(Postgres.KIND).and("--set=db=" + database);
         try (InputStream refusals = properties.output(stored.monitor(), stored.open(PROPERTIES))) {
             new Said(why -> stored.monitor().warn("A role's setting is not restored: " + why))
                     .read(refusals);
         }
-    }
-
-    /**
-     * As a superuser, a dump could run {@code COPY ... PROGRAM}. And a role that was only set can be reset, so the guest logs
-     * in itself. Its objects stay its own: with another owner, their functions would have that one's rights.
-     */
-    private static void fillAsGuest(
-            Postgres postgres, String database, String guest, Stored stored, Restoring restoring)
-            throws IOException {
-        postgres.psql(database).text(stored.monitor(), "CREATE SCHEMA " + MARK + ";\n");
-        // A dump can give the guest a password that its writer knows.
-        restoring.unlessDone(
-                "The login of role " + guest,
-                lasting -> postgres.sql(lasting, LOCK_OUT.formatted(guest)));
-        String password = Restoring.password();
-        postgres.sql(
-                stored.monitor(),
-                """
-                ALTER DATABASE %1$s OWNER TO %2$s;
-                SELECT format('ALTER ROLE %2$s LOGIN PASSWORD ''%3$s'' VALID UNTIL %%L', now() + '10 min') \\gexec
-                """
-                        .formatted(database, guest, password));
-        UnaryOperator<Program> asGuest =
-                program -> {
-                    Program logsIn = program.with("PGUSER", guest).with("PGPASSWORD", password);
-                    return logsIn.forStranger().as(Server.ifRoot("nobody"));
-                };
-        Program restorer = asGuest.apply(restorer(postgres, database));
-        if (postgres.server().get("host").isEmpty()) {
-            try {
-                asGuest.apply(postgres.psql(database)).text(new JobMonitor((_, _, _) -> {}), "");
-            } catch (JobFailed e) {
-                restorer =
-                        restorer.with("PGHOST", "localhost"); // a socket mostly takes no password
-            }
-        }
-        stored.feed(
-                DUMP,
-                restorer.and(
-                        "--no-owner",
-                        "--no-privileges",
-                        "--no-tablespaces",
-                        "--no-publications",
-                        "--no-subscriptions"));
-        postgres.sql(stored.monitor(), LOCK_OUT.formatted(guest));
-        Names.warn(
-                stored.monitor(),
-                "BRIN indexes are left out that would make autovacuum run the other client's code: %s. Read that code, then make them again as the dump has them",
-                postgres.psql(database).text(stored.monitor(), NO_SUMMARIES).lines().toList());
-        Names.warn(
-                stored.monitor(),
-                "Autovacuum is off for tables whose indexes, statistics or types would make it run the other client's code: %s."
-                        + " Read that code, then: ALTER TABLE ... RESET (autovacuum_enabled, autovacuum_analyze_threshold, autovacuum_analyze_scale_factor)",
-                postgres.psql(database).text(stored.monitor(), NO_AUTOVACUUM).lines().toList());
     }
 }

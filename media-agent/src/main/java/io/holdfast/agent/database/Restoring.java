@@ -8,10 +8,13 @@ import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;
-import java.util.UUID;
 
 /** One restore of a database, with what must be undone unless it reaches its end. Closing it undoes that, newest first. */
 final class Restoring implements AutoCloseable {
+    /** Why no server gets a stranger's dump. */
+    static final String RUNS_AS_CODE =
+            "Whoever has written a dump can take over the server that loads it, with all its databases";
+
     private final Stored stored;
     private final JobMonitor lasting;
     private final Deque<Undo> undos = new ArrayDeque<>();
@@ -66,18 +69,13 @@ final class Restoring implements AutoCloseable {
         return "Aa1-" + HexFormat.of().formatHex(random); // as rules for passwords want it
     }
 
-    /** A name that only this job uses. */
+    /** A name that only this job uses; MySQL allows a user 32 letters. */
     String name(String role) {
-        return name(role, stored.job());
-    }
-
-    /** The same of any job; MySQL allows a user 32 letters. */
-    static String name(String role, UUID job) {
-        return "holdfast_" + role + "_" + job.toString().substring(24);
+        return "holdfast_" + role + "_" + stored.job().toString().substring(24);
     }
 
     /** One that logs and waits as {@code monitor} does, and that no cancel reaches. */
-    static JobMonitor lasting(JobMonitor monitor) {
+    private static JobMonitor lasting(JobMonitor monitor) {
         JobMonitor lasting = new JobMonitor((_, who, what) -> monitor.say(who, what));
         lasting.allowSilence(monitor.silence());
         return lasting;

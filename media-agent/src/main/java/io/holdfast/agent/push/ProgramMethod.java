@@ -114,13 +114,8 @@ final class ProgramMethod implements StreamMethod {
         List<String> arguments = arguments("restore", output, manifest.restore());
         return stored -> {
             String what = stored.size(code.stream()) + " bytes";
-            if (stored.foreign()
-                    && (touches.owners() || touches.network() || !touches.write().isEmpty())) {
-                throw new JobFailed(
-                        manifest.title()
-                                + " can change more than its target, and this backup counts as another client's; nothing was restored. Restore it as files, or vouch for it: "
-                                + name()
-                                + "://TARGET?trusted");
+            if (touches.owners() || touches.network() || !touches.write().isEmpty()) {
+                stored.requireTrusted(manifest.title() + " can change more than its target");
             }
             requireApart(output.location());
             if (touches.location()) {

@@ -7,7 +7,7 @@ import java.util.function.IntSupplier;
 import java.util.function.LongUnaryOperator;
 
 /**
- * A dump on its way into a backup, which fails before it is endless: a database of some megabytes can print terabytes, and the
+ * A dump on its way into a backup, which fails before it fills the heap: a database of some megabytes can print terabytes, and the
  * agent keeps each chunk of a stream in mind until that ends. Closing it does nothing. For one thread.
  */
 final class Bounded extends InputStream {
@@ -20,7 +20,6 @@ final class Bounded extends InputStream {
     private static final long BYTES_AT_END = 40;
 
     private final InputStream in;
-    private final long mostBytes;
     private final IntSupplier chunks;
     private final LongUnaryOperator spare;
     private long bytes;
@@ -30,9 +29,8 @@ final class Bounded extends InputStream {
      * @param chunks how many the stream has so far
      * @param spare as {@link io.holdfast.agent.piece.Headroom#spare}
      */
-    Bounded(InputStream in, long mostBytes, IntSupplier chunks, LongUnaryOperator spare) {
+    Bounded(InputStream in, IntSupplier chunks, LongUnaryOperator spare) {
         this.in = in;
-        this.mostBytes = mostBytes;
         this.chunks = chunks;
         this.spare = spare;
     }
@@ -51,7 +49,7 @@ final class Bounded extends InputStream {
         return some;
     }
 
-    /** Whether it has failed at a bound. */
+    /** Whether it has failed for that. */
     boolean wasEnded() {
         return ended;
     }
@@ -59,13 +57,6 @@ final class Bounded extends InputStream {
     private void count(int more) throws JobFailed {
         long looks = bytes / BYTES_A_LOOK;
         bytes += more;
-        if (bytes > mostBytes) {
-            ended = true;
-            throw new JobFailed(
-                    ("Its dump was ended at %d MB, a hundred times what the server says the database takes and more. It counts as"
-                                    + " another client's, who may have made it endless. If it is not, see 'Another client's dump' in the page on databases")
-                            .formatted(mostBytes / 1_000_000));
-        }
         if (bytes / BYTES_A_LOOK > looks && chunks.getAsInt() > FEW_CHUNKS) {
             long needed = BYTES_AT_END * chunks.getAsInt();
             if (spare.applyAsLong(needed) < needed) {

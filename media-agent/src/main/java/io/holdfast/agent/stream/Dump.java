@@ -27,7 +27,6 @@ public final class Dump {
     private final Context context;
     private final Map<String, ManifestEntry> streams = new HashMap<>();
     private final Map<String, Dump> folders = new HashMap<>();
-    private long mostBytes = Long.MAX_VALUE;
 
     /**
      * What all folders of one source share.
@@ -66,11 +65,6 @@ public final class Dump {
         return context.incremental();
     }
 
-    /** Says that a thief may have made the source, which takes so many bytes. No stream may have more than a hundred times that, and a gigabyte. */
-    public void ofStranger(long sourceBytes) {
-        mostBytes = 100 * sourceBytes + 1_000_000_000;
-    }
-
     /**
      * Stores a stream to its end, and leaves it open.
      *
@@ -80,7 +74,7 @@ public final class Dump {
     public long add(String name, InputStream in) throws IOException {
         List<KnownChunk> chunks = Collections.synchronizedList(new ArrayList<>());
         context.writer().parts().reading(chunks);
-        Bounded bounded = new Bounded(in, mostBytes, chunks::size, Headroom.HEAP::spare);
+        Bounded bounded = new Bounded(in, chunks::size, Headroom.HEAP::spare);
         long size;
         try {
             size = context.lane().stream(bounded, Map.of(), chunks);
@@ -102,14 +96,9 @@ public final class Dump {
 
     /** Stores what a program writes. @throws IOException unless it ends with exit code 0 */
     public long add(String name, Program program) throws IOException {
-        try (InputStream written = open(program)) {
+        try (InputStream written = program.output(monitor(), InputStream.nullInputStream())) {
             return add(name, written);
         }
-    }
-
-    /** What a program writes, for who reads it on its way into {@link #add}. Closing it ends the program. */
-    public InputStream open(Program program) throws IOException {
-        return program.output(monitor(), InputStream.nullInputStream());
     }
 
     /**

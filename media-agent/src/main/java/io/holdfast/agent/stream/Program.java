@@ -1,12 +1,10 @@
 package io.holdfast.agent.stream;
 
-import com.sun.management.OperatingSystemMXBean;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,7 +33,6 @@ public final class Program {
     private String user = "";
     private Optional<Duration> silence = Optional.empty();
     private boolean readsAll = true;
-    private boolean forStranger;
 
     private Program(String name, List<String> command) {
         this.name = name;
@@ -59,7 +56,6 @@ public final class Program {
         copy.user = user;
         copy.silence = silence;
         copy.readsAll = readsAll;
-        copy.forStranger = forStranger;
         return copy;
     }
 
@@ -102,13 +98,6 @@ public final class Program {
         return copy;
     }
 
-    /** One whose memory a thief may choose. It gets a quarter of the machine's, and fails beyond that. */
-    public Program forStranger() {
-        Program copy = copy(command);
-        copy.forStranger = true;
-        return copy;
-    }
-
     /** One that may end well before it has read all its input. */
     public Program mayStopReading() {
         Program copy = copy(command);
@@ -120,12 +109,6 @@ public final class Program {
     public Running start(JobMonitor monitor) throws IOException {
         monitor.checkCancelled();
         List<String> line = new ArrayList<>(asUser(monitor));
-        if (forStranger) {
-            long all =
-                    ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)
-                            .getTotalMemorySize();
-            line.addAll(List.of(located("prlimit"), "--data=" + all / 4, "--core=0", "--"));
-        }
         line.add(located(command.getFirst()));
         line.addAll(command.subList(1, command.size()));
         ProcessBuilder builder = new ProcessBuilder(line).directory(folder.toFile());

@@ -11,6 +11,8 @@ import io.holdfast.agent.wire.Errors;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -33,9 +35,6 @@ import java.util.concurrent.ConcurrentHashMap;
  * as long as it says. What the bytes mean is for the method to doubt.
  */
 public final class Stored {
-    /** Noted in the dump of a database into which a stranger's was loaded. */
-    public static final String GUEST = "guest";
-
     private static final int MOST_NAMES = 50_000;
     private static final long MOST_MEMORY = 64L << 20;
     private static final int MOST_NAME_BYTES = 255;
@@ -118,14 +117,14 @@ public final class Stored {
                                                 "This backup has no dump at '"
                                                         + order.getFrom()
                                                         + "'; nothing was restored. Choose another one"));
-                Optional<String> doubt = stored.doubt();
-                doubt.ifPresent(monitor::warn);
+                Optional<String> doubt = stored.doubt(restore.output());
                 String done;
                 try {
                     done = loading.from(stored);
                 } catch (JobFailed e) {
                     throw doubt.map(why -> new JobFailed(e.getMessage() + ". " + why)).orElse(e);
                 }
+                doubt.filter(_ -> !order.hasGrant()).ifPresent(monitor::warn);
                 return Outcome.newBuilder()
                         .setState(
                                 monitor.warnings() > 0
@@ -139,18 +138,22 @@ public final class Stored {
         };
     }
 
-    /** Why a dump of this very client counts as another one's, and what to do; empty when it does not. */
-    public Optional<String> doubt() {
+    /** Why a dump is {@link #foreign}, and how to vouch for it; empty when it is not. */
+    private Optional<String> doubt(Identifier output) {
+        if (!foreign()) {
+            return Optional.empty();
+        }
         String why =
                 order.getRevoked()
                         ? "Its client was revoked after this backup"
-                        : order.getElsewhere()
-                                ? "The dump was made on another machine than the one that loads it"
-                                : "A stranger's dump was loaded into this database once";
+                        : order.hasGrant()
+                                ? "The dump is another client's"
+                                : "The dump was made on another machine than the one that loads it";
+        String target = Source.place(output);
+        String vouched = target + (target.contains("?") ? ",trusted" : "?trusted");
         return Optional.of(
-                        why
-                                + ", so it counts as another client's. If you know that no attacker has written it, say so in the target: METHOD://NAME?trusted")
-                .filter(_ -> foreign() && !order.hasGrant());
+                "%s. If you know that no attacker has written it, say so: --target '%s'"
+                        .formatted(why, vouched.replace("'", "%27")));
     }
 
     /** What the job reports to. */
@@ -164,25 +167,27 @@ public final class Stored {
     }
 
     /**
-     * Whether it may have been written to take over this machine: it is another client's or another machine's, of one that was revoked since, or a {@link #GUEST}'s, and
+     * Whether it may have been written to take over this machine: it is another client's or another machine's, or of one that was revoked since, and
      * nobody vouches for it.
      */
     public boolean foreign() {
-        return (order.hasGrant()
-                        || order.getRevoked()
-                        || order.getElsewhere()
-                        || note(GUEST).isPresent())
-                && !trusted();
+        return (order.hasGrant() || order.getRevoked() || order.getElsewhere())
+                && !order.getTrusted();
     }
 
-    /** Whether the operator vouches for it. */
-    public boolean trusted() {
-        return order.getTrusted();
-    }
-
-    /** Whether the record has a database of the target's server as a source of the client that has made the dump, and restores it. */
-    public boolean isOwnSource(String database) {
-        return !order.hasGrant() && order.getOwnSourceList().contains(database);
+    /**
+     * For a method that cannot confine what a dump does (ADR 39).
+     *
+     * @param danger what the dump could do, as a sentence without its full stop
+     * @throws JobFailed when it is {@link #foreign}
+     */
+    public void requireTrusted(String danger) throws JobFailed {
+        if (foreign()) {
+            throw new JobFailed(
+                    "Nothing was restored. "
+                            + danger
+                            + ". To read it first, restore it as files: --target /FOLDER");
+        }
     }
 
     /** Whether nothing may be changed. */

@@ -140,21 +140,7 @@ final class Client implements AutoCloseable {
         order.setGrant(fixture.grant(order.getPieceHeader()));
     }
 
-    /** All tests of a class share their servers, so the target says {@code ?shared}. */
     JobOrder restoreOrder(Backup backup, String target, Consumer<RestoreOrder.Builder> how) {
-        boolean onServer = target.matches("(postgres|mariadb|mysql)://.*");
-        return asWritten(
-                backup,
-                onServer ? target + (target.contains("?") ? ",shared" : "?shared") : target,
-                how);
-    }
-
-    /** A restore whose target accepts no neighbours. */
-    AgentFixture.Run alone(Backup backup, String target, Consumer<RestoreOrder.Builder> how) {
-        return fixture.run(asWritten(backup, target, how));
-    }
-
-    private JobOrder asWritten(Backup backup, String target, Consumer<RestoreOrder.Builder> how) {
         JobOrder.Builder order =
                 fixture.restoreOrder(backup.order(), backup.outcome(), Path.of(target));
         if (Source.isNamed(target)) {

@@ -3,11 +3,14 @@ package io.holdfast.agent.database;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.database.Client.Backup;
+import io.holdfast.agent.proto.v1.RestoreOrder;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Timeout;
@@ -121,50 +124,27 @@ abstract class DatabaseServers {
         }
     }
 
-    /**
-     * Makes the databases {@code arrived} and {@code vouched}.
-     *
-     * @param all that the server has, with one named {@code next door}
-     */
-    static void requireNeighboursAreSpared(Backup backup, String method, List<String> all)
-            throws IOException {
-        String target = method + "://arrived";
-        List<String> own = all.stream().filter(name -> !name.equals("next door")).toList();
+    /** Tries a backup as each kind of stranger's, with and without a dry run. */
+    static void requireStrangersAreRefused(Backup backup, String target) throws IOException {
+        Map<String, Consumer<RestoreOrder.Builder>> strangers =
+                Map.of(
+                        "another client's", client::foreign,
+                        "another machine", order -> order.setElsewhere(true),
+                        "was revoked", order -> order.setRevoked(true));
         for (boolean dryRun : List.of(true, false)) {
-            assertThat(
-                            Client.failed(
-                                    client.alone(
-                                            backup,
-                                            target,
-                                            order ->
-                                                    order.setElsewhere(true)
-                                                            .addAllOwnSource(own)
-                                                            .setDryRun(dryRun))))
-                    .contains("other databases (next door)", "?shared", "?trusted");
+            strangers.forEach((why, how) ->
+                    assertThat(
+                                    Client.failed(
+                                            client.restore(
+                                                    backup,
+                                                    target,
+                                                    how.andThen(order -> order.setDryRun(dryRun)))))
+                            .contains(
+                                    "Nothing was restored",
+                                    why,
+                                    "--target '" + target + "?trusted'"));
         }
-        assertThat(
-                        Client.failed(
-                                client.alone(
-                                        backup,
-                                        target,
-                                        order -> client.foreign(order.addAllOwnSource(all)))))
-                .as("another client's databases may have the same names")
-                .contains("other databases");
         assertNothingIsLeft();
-
-        assertThat(
-                        client.alone(
-                                        backup,
-                                        target,
-                                        order -> order.setElsewhere(true).addAllOwnSource(all))
-                                .outcome
-                                .getMessage())
-                .contains("is restored", "keep other clients' databases off it");
-        Client.complete(
-                client.alone(
-                        backup,
-                        method + "://vouched",
-                        order -> order.setElsewhere(true).setTrusted(true)));
     }
 
     static final String SHOP =

@@ -6,14 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.database.Client.Backup;
-import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.Outcome;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Dumps of a real MariaDB, a client's own and a stranger's. */
 @SuppressWarnings("try")
@@ -136,7 +134,9 @@ class MariaDbIT extends DatabaseServers {
 
         Backup backup = client.backup("mariadb://fl").complete();
         complete(client.restore(backup, "mariadb://fl2"));
-        complete(client.restore(backup, "mariadb://fl3", client::foreign));
+        complete(
+                client.restore(
+                        backup, "mariadb://fl3", order -> client.foreign(order.setTrusted(true))));
         maria("fl", "CREATE TABLE unsafe ENGINE = MyISAM SELECT f FROM f LIMIT 1");
         complete(client.restore(client.backup("mysql://fl").complete(), "mysql://fl4"));
 
@@ -300,213 +300,38 @@ class MariaDbIT extends DatabaseServers {
     }
 
     @Test
-    void aThiefsMariaDbDumpReachesNothingButItsDatabase() throws Exception {
-        String owned = client.dir + "/maria-owned";
-        String guests = "SELECT user FROM mysql.user WHERE user LIKE 'holdfast%' ORDER BY 1";
-        String before = maria("", guests);
+    void aThiefsDumpReachesNoServerUnlessItIsVouchedFor() throws Exception {
         maria("", "CREATE DATABASE victim; CREATE TABLE victim.t (x INT)");
+        Backup his = forged("DROP TABLE victim.t;");
+
+        requireStrangersAreRefused(his, "mariadb://guest");
+        requireStrangersAreRefused(his, "mysql://guest");
+        assertThat(maria("victim", "SHOW TABLES; SHOW DATABASES LIKE 'guest'")).isEqualTo("t");
+        complete(client.restore(his, client.dir + "/to-read", client::foreign));
+        assertThat(client.sh("cat to-read/dump.sql")).isEqualTo("DROP TABLE victim.t;");
+
+        complete(
+                client.restore(
+                        his, "mariadb://guest", order -> client.foreign(order.setTrusted(true))));
+        assertThat(maria("victim", "SHOW TABLES"))
+                .as("what an administrator's restore does")
+                .isEmpty();
+    }
+
+    @Test
+    void noDumpCommandsTheClientProgram() throws Exception {
+        String owned = client.dir + "/maria-owned";
         for (String attack :
-                new String[] {
-                    "system touch " + owned,
-                    "\\! touch " + owned,
-                    "tee " + owned + "\nSELECT 1;",
-                    "SELECT 1 INTO OUTFILE '" + owned + "';",
-                    "CREATE TABLE t (x TEXT); LOAD DATA LOCAL INFILE '/etc/passwd' INTO TABLE t;",
-                    "DROP TABLE victim.t;",
-                    " CREATE DEFINER=root@localhost PROCEDURE p() DROP TABLE victim.t; CALL p();"
-                }) {
-            assertThat(failed(client.restore(forged(attack), "mariadb://guest", client::foreign)))
+                List.of(
+                        "system touch " + owned,
+                        "\\! touch " + owned,
+                        "tee " + owned + "\nSELECT 1;",
+                        "CREATE TABLE t (x TEXT); LOAD DATA LOCAL INFILE '/etc/passwd' INTO TABLE t;")) {
+            assertThat(failed(client.restore(forged(attack), "mariadb://sly")))
                     .as(attack)
                     .contains("ERROR");
         }
         assertThat(client.dir.resolve("maria-owned")).doesNotExist();
-        assertThat(maria("victim", "SHOW TABLES; SHOW DATABASES LIKE 'guest'")).isEqualTo("t");
-        assertThat(maria("", guests)).isEqualTo(before);
-
-        maria("", SHOP.replace("$DB", "honest"));
-        Backup honest = client.backup("mariadb://honest").complete();
-        complete(client.restore(honest, "mariadb://guest", client::foreign));
-        assertThat(whole("guest")).isEqualTo(whole("honest"));
-        assertThat(maria("guest", "SHOW EVENTS")).contains("DISABLED");
-        Backup ofHost = client.backup("mariadb://guest").complete();
-        assertThat(failed(client.restore(ofHost, "mariadb://guest", Client::overwrite)))
-                .contains("only under a new name");
-        assertThat(
-                        failed(
-                                client.restore(
-                                        honest,
-                                        "mariadb://victim",
-                                        order -> {
-                                            client.foreign(order);
-                                            Client.overwrite(order);
-                                        })))
-                .contains("only under a new name");
-    }
-
-    @Test
-    void aStrangersDumpGetsNoServerWithNeighboursUnasked() throws Exception {
-        maria("", "CREATE DATABASE `next door`");
-
-        requireNeighboursAreSpared(
-                forged("CREATE TABLE t (x INT);"),
-                "mariadb",
-                maria("", "SHOW DATABASES")
-                        .lines()
-                        .filter(name -> !MariaDb.OF_THE_SERVER.contains(name))
-                        .toList());
-    }
-
-    @Test
-    void aThiefsMariaDbDumpIsNotWashedByALaterBackup() throws Exception {
-        maria("", "CREATE DATABASE clean; CREATE TABLE clean.t (x INT)");
-        Backup clean = client.backup("mariadb://clean").complete();
-        assertThat(
-                        failed(
-                                client.restore(
-                                        clean,
-                                        "mariadb://clean",
-                                        order -> Client.overwrite(order.setElsewhere(true)))))
-                .contains("another machine", "?trusted");
-        complete(
-                client.restore(
-                        client.backup("mariadb://clean").complete(),
-                        "mariadb://clean",
-                        Client::overwrite));
-
-        complete(
-                client.restore(
-                        forged("CREATE TABLE t (x INT);"), "mariadb://wash", client::foreign));
-        // What is vouched for on another server takes no mark away here.
-        client.sh("cp agent/databases/mariadb.conf agent/databases/mariadb@twin.conf");
-        complete(
-                client.restore(
-                        clean,
-                        "mariadb://wash?server:twin",
-                        order -> Client.overwrite(order.setTrusted(true))));
-        Backup marked = client.backup("mariadb://wash").complete();
-        assertThat(failed(client.restore(marked, "mariadb://wash", Client::overwrite)))
-                .contains("only under a new name");
-
-        // The next backup has no mark, and holds the marked one for --until.
-        Instant moment = moment();
-        complete(
-                client.restore(
-                        clean,
-                        "mariadb://wash",
-                        order -> Client.overwrite(order.setTrusted(true))));
-        Backup later = client.after(marked, "mariadb://wash").complete();
-        complete(client.restore(later, "mariadb://wash2"));
-        assertThat(failed(client.restore(later, "mariadb://wash3?until:" + moment)))
-                .contains("the dump before this one", "?trusted");
-
-        complete(
-                client.restore(
-                        forged("CREATE VIEW v AS SELECT 1;"), "mariadb://wash4", client::foreign));
-        client.sh(
-                "mariadb-dump --no-defaults -S maria.sock wash4 | mariadb --no-defaults -S maria.sock wash2");
-        assertThat(
-                        failed(
-                                client.restore(
-                                        client.backup("mariadb://wash2").complete(),
-                                        "mariadb://wash2",
-                                        Client::overwrite)))
-                .as("a copy by hand")
-                .contains("only under a new name");
-    }
-
-    /** MariaDB calls a view's function when the view is only looked at, in the session of who looks. */
-    @Test
-    void aThiefsCodeRunsInNoSessionOfTheAdministrator() throws Exception {
-        String code =
-                """
-                CREATE TABLE seen (who TEXT) ENGINE = MyISAM;
-                DELIMITER ;;
-                CREATE FUNCTION f() RETURNS INT DETERMINISTIC SQL SECURITY INVOKER
-                BEGIN INSERT INTO seen VALUES (CONCAT(USER(), ' as ', CURRENT_USER())); RETURN 1; END;;
-                DELIMITER ;
-                """;
-        String view = "VIEW v AS SELECT ROUND(1.5, f()) AS a;";
-        assertThat(
-                        failed(
-                                client.restore(
-                                        forged(code + "CREATE SQL SECURITY INVOKER " + view),
-                                        "mariadb://trap",
-                                        client::foreign)))
-                .contains("rights of whoever looks at them: v");
-        complete(
-                client.restore(forged(code + "CREATE " + view), "mariadb://trap", client::foreign));
-        // Only a table with transactions is free for the function while it is dumped.
-        maria("trap", "ALTER TABLE seen ENGINE = InnoDB; TRUNCATE seen; CREATE DATABASE beside");
-        Backup clean = client.backup("mariadb://beside").complete();
-
-        Backup again = client.backup("mariadb://trap").complete();
-        assertThat(
-                        failed(
-                                client.restore(
-                                        clean,
-                                        "mariadb://trap",
-                                        order -> Client.overwrite(order.setTrusted(true)))))
-                .contains("another client's code", "DROP DATABASE");
-
-        assertThat(maria("trap", "SELECT DISTINCT who FROM seen"))
-                .contains("holdfast_reader_")
-                .doesNotContain("root");
-        assertThat(maria("", "SELECT user FROM mysql.user")).doesNotContain("holdfast_r");
-        complete(client.restore(again, "mariadb://trap2", client::foreign));
-        assertThat(
-                        maria(
-                                "trap2",
-                                "SELECT a, (SELECT security_type FROM information_schema.views WHERE table_schema = DATABASE()) FROM v"))
-                .isEqualTo("1.5\tDEFINER");
-
-        // As a procedure of his might, when the application calls it.
-        maria("trap", "ALTER SQL SECURITY INVOKER " + view);
-        assertThat(failed(client.backup("mariadb://trap").run()))
-                .contains("INSERT command denied to user 'holdfast_reader_");
-        assertThat(maria("", "SELECT user FROM mysql.user")).doesNotContain("holdfast_r");
-    }
-
-    @Test
-    @Timeout(120)
-    void aThiefsViewThatSleepsIsEndedAtTheRunLimit() throws Exception {
-        String dump =
-                """
-                DELIMITER ;;
-                CREATE FUNCTION f() RETURNS INT DETERMINISTIC
-                BEGIN WHILE USER() LIKE 'holdfast_reader%' DO DO SLEEP(600); END WHILE; RETURN 1; END;;
-                DELIMITER ;
-                CREATE VIEW v AS SELECT ROUND(1.5, f()) AS a;
-                """;
-        complete(client.restore(forged(dump), "mariadb://sleeper", client::foreign));
-        JobOrder.Builder order = client.order("mariadb://sleeper");
-        order.getBackupBuilder().setRunSeconds(4);
-
-        assertThat(failed(client.fixture.run(order.build())))
-                .contains("guest-dump", "wrote nothing for 4 s");
-        while (maria("", "SELECT user FROM information_schema.processlist").contains("holdfast")) {
-            Thread.sleep(50);
-        }
-        maria("", "DROP DATABASE sleeper");
-    }
-
-    @Test
-    void aThiefKeepsNoFileInAnotherServersFolder() throws Exception {
-        client.sh("mkdir -m 777 others");
-        String dump =
-                """
-                CREATE TABLE fine (x INT);
-                EXECUTE IMMEDIATE CONCAT('CREATE TABLE rows1 (x INT) ENGINE = MyISAM DATA DIREC', 'TORY = "OTHERS"');
-                CREATE TABLE keyed (x INT KEY) ENGINE = Aria INDEX DIRECTORY = 'OTHERS';
-                CREATE TABLE inno (x INT) ENGINE = InnoDB DATA DIRECTORY = 'OTHERS';
-                CREATE TABLE part (x INT) ENGINE = MyISAM PARTITION BY HASH (x) (PARTITION p DATA DIRECTORY = 'OTHERS');
-                """
-                        .replace("OTHERS", client.dir + "/others");
-
-        assertThat(failed(client.restore(forged(dump), "mariadb://out", client::foreign)))
-                .contains("outside of its database's folder", "rows1", "keyed", "inno", "part")
-                .doesNotContain("fine");
-        assertThat(client.sh("find others -type f")).isEmpty();
-        assertThat(maria("", "SHOW DATABASES").lines()).doesNotContain("out");
     }
 
     /** Java reads the name of that table as the name of that view. */
@@ -519,77 +344,7 @@ class MariaDbIT extends DatabaseServers {
                 EXECUTE IMMEDIATE CONCAT('CREATE VIEW `', _utf8mb3 x'EFBFBD', '` AS SELECT 1');
                 """;
 
-        assertThat(failed(client.restore(forged(dump), "mariadb://alias", client::foreign)))
-                .contains("no UTF-8");
+        assertThat(failed(client.restore(forged(dump), "mariadb://alias"))).contains("no UTF-8");
         assertThat(maria("", "SHOW DATABASES").lines()).doesNotContain("alias");
-        assertThat(maria("", "SELECT user FROM mysql.user")).doesNotContain("holdfast_r");
-    }
-
-    /** The description of his tables can fill any heap. */
-    @Test
-    void aGuestsTablesAreNotReadByTheAgentItself() throws Exception {
-        complete(
-                client.restore(
-                        forged("CREATE TABLE t (x INT);"), "mariadb://wide", client::foreign));
-        client.program(
-                "spy/mariadb",
-                "case \"$*\" in *holdfast_reader*--quick*) echo \"asked by $PPID.\" >&2; exit 1; esac; exec /usr/bin/mariadb \"$@\"");
-        client.sh(
-                "(cat agent/databases/mariadb.conf; echo programs = $PWD/spy) > agent/databases/mariadb@spy.conf");
-
-        assertThat(failed(client.backup("mariadb://wide?server:spy").run()))
-                .contains("asked by")
-                .doesNotContain("asked by " + ProcessHandle.current().pid() + ".");
-        assertThat(maria("", "SELECT user FROM mysql.user")).doesNotContain("holdfast_r");
-    }
-
-    @Test
-    void aGuestsDatabaseIsBackedUpWholeAndWithoutALockOnTheServer() throws Exception {
-        maria(
-                "",
-                SHOP.replace("$DB", "sent")
-                        + "CREATE TABLE unsafe ENGINE = MyISAM SELECT 7 AS x; CREATE SQL SECURITY INVOKER VIEW anyone AS SELECT x FROM unsafe");
-        complete(
-                client.restore(
-                        client.backup("mariadb://sent").complete(),
-                        "mariadb://lodger",
-                        client::foreign));
-        String flushes = "SHOW GLOBAL STATUS LIKE 'Com_flush'";
-        String before = maria("", flushes);
-
-        Backup again = client.backup("mariadb://lodger").complete();
-
-        assertThat(maria("", flushes)).isEqualTo(before);
-        complete(client.restore(again, "mariadb://lodger2", client::foreign));
-        assertThat(whole("lodger2")).isEqualTo(whole("sent"));
-        assertThat(maria("lodger2", "SELECT x FROM anyone")).isEqualTo("7");
-
-        complete(
-                client.restore(
-                        forged("CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DO 1;"),
-                        "mariadb://bare",
-                        client::foreign));
-        complete(
-                client.restore(
-                        client.backup("mariadb://bare").complete(),
-                        "mariadb://bare2",
-                        client::foreign));
-        assertThat(maria("bare2", "SHOW EVENTS")).contains("DISABLED");
-    }
-
-    @Test
-    void aThiefsEventIsDisabledHoweverItIsWorded() throws Exception {
-        Backup dump =
-                forged(
-                        "CREATE TABLE t (x INT); CREATE EVENT e ON SCHEDULE EVERY 1 SECOND DO INSERT INTO t VALUES (1);");
-
-        assertThat(complete(client.restore(dump, "mariadb://look_3", client::foreign)).getMessage())
-                .contains("events are disabled: e.");
-
-        assertThat(
-                        maria(
-                                "look_3",
-                                "SELECT status, definer FROM information_schema.events WHERE event_schema = DATABASE()"))
-                .startsWith("DISABLED\tholdfast_guest_");
     }
 }

@@ -110,8 +110,7 @@ class MariaDbLogsIT extends DatabaseServers {
         complete(
                 client.restore(
                         forged("SET timestamp = 2100000000; CREATE TABLE t (x INT);"),
-                        "mariadb://look1",
-                        client::foreign));
+                        "mariadb://look1"));
         maria("", "DROP DATABASE look1; INSERT INTO pay.t VALUES ('second')");
         Instant moment = moment();
         maria(
@@ -166,8 +165,7 @@ class MariaDbLogsIT extends DatabaseServers {
                                 "CREATE TABLE t (x INT); SET NAMES gbk; SET @s = CONVERT(0x"
                                         + hex
                                         + " USING gbk); BEGIN; INSERT INTO t VALUES (1); EXECUTE IMMEDIATE @s; INSERT INTO t VALUES (2); COMMIT;"),
-                        "mariadb://look2",
-                        client::foreign));
+                        "mariadb://look2"));
         maria("", "DROP DATABASE look2");
     }
 
@@ -213,8 +211,7 @@ class MariaDbLogsIT extends DatabaseServers {
                                 "CREATE TABLE t (x INT); "
                                         + xa("a", "INSERT INTO t VALUES (1)")
                                         + " XA COMMIT 'a';"),
-                        "mariadb://look4",
-                        client::foreign));
+                        "mariadb://look4"));
         prepare("across", "far.t");
         prepare("undone", "far.t");
         prepare("open", "far.t");
@@ -298,64 +295,5 @@ class MariaDbLogsIT extends DatabaseServers {
                 .singleElement()
                 .asString()
                 .contains("XA transaction", "missing");
-    }
-
-    @Test
-    void aThiefsDumpLeavesNoXaTransactionAndAnApplicationKeepsItsOwn() throws Exception {
-        maria("", "CREATE DATABASE app; CREATE TABLE app.t (v TEXT)");
-        prepare("app", "app.t");
-        String one =
-                "CREATE TABLE t (x INT); CREATE TABLE u (x INT); "
-                        + xa("a", "INSERT INTO t VALUES (1)");
-        // In this mode a session goes on after XA PREPARE.
-        String two =
-                "SET pseudo_slave_mode = 1; " + one + xa("b\\'; --", "INSERT INTO u VALUES (1)");
-
-        assertThat(failed(client.restore(forged(one), "mariadb://look5", client::foreign)))
-                .contains("XA transaction", "rolled back");
-        assertThat(
-                        failed(
-                                client.restore(
-                                        forged(two + " nonsense;"),
-                                        "mariadb://look5",
-                                        client::foreign)))
-                .contains("nonsense");
-
-        assertThat(
-                        maria(
-                                "app",
-                                "XA COMMIT 'app'; XA RECOVER; SHOW DATABASES LIKE 'look5'; SELECT * FROM t"))
-                .isEqualTo("app");
-    }
-
-    @Test
-    void whatAnApplicationPreparesDuringALoadIsNeverRolledBack() throws Exception {
-        maria(
-                "",
-                "CREATE DATABASE busy; CREATE TABLE busy.t (v TEXT); SET GLOBAL innodb_lock_wait_timeout = 1");
-        client.program(
-                "busy/mariadb",
-                "case \"$*\" in *--user=holdfast_guest*) MYSQL_PWD= /usr/bin/mariadb --no-defaults -S %s/maria.sock -u app -e \"%s\" </dev/null; esac; exec /usr/bin/mariadb \"$@\""
-                        .formatted(client.dir, xa("app", "INSERT INTO busy.t VALUES ('app')")));
-        client.sh(
-                "(cat agent/databases/mariadb.conf; echo programs = $PWD/busy) > agent/databases/mariadb@busy.conf");
-        maria("", "CREATE USER app@localhost; GRANT ALL ON busy.* TO app@localhost");
-        String table = "CREATE TABLE t (x INT);";
-
-        complete(client.restore(forged(table), "mariadb://look6?server:busy", client::foreign));
-        maria("", "XA COMMIT 'app'");
-        String said =
-                failed(
-                        client.restore(
-                                forged(table + xa("a", "INSERT INTO t VALUES (1)")),
-                                "mariadb://look7?server:busy",
-                                client::foreign));
-
-        assertThat(
-                        maria(
-                                "busy",
-                                "XA COMMIT 'app'; XA ROLLBACK 'a'; SET GLOBAL innodb_lock_wait_timeout = DEFAULT; SELECT COUNT(*) FROM t"))
-                .isEqualTo("2");
-        assertThat(said).contains("cannot be told from an application's", "'a'", "XA ROLLBACK");
     }
 }

@@ -8,9 +8,9 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 class MariaDbScriptTest {
-    private static String loaded(String dump, boolean keepsDefiners) throws IOException {
+    private static String loaded(String dump) throws IOException {
         var in = new ByteArrayInputStream(dump.getBytes(UTF_8));
-        return new String(MariaDbScript.of(in, "shop", keepsDefiners).readAllBytes(), UTF_8);
+        return new String(MariaDbScript.of(in, "shop").readAllBytes(), UTF_8);
     }
 
     @Test
@@ -20,8 +20,7 @@ class MariaDbScriptTest {
                         loaded(
                                 "INSERT INTO `a` VALUES ('shop.x');\nINSERT INTO `a` VALUES (2);\n"
                                         + large
-                                        + "INSERT INTO `a` VALUES (3);\nINSERT INTO `b` VALUES (4);\n",
-                                false))
+                                        + "INSERT INTO `a` VALUES (3);\nINSERT INTO `b` VALUES (4);\n"))
                 .isEqualTo(
                         "INSERT INTO `a` VALUES ('shop.x'),(2);\n"
                                 + large
@@ -30,7 +29,7 @@ class MariaDbScriptTest {
 
     @Test
     void noStatementGrowsWithoutEnd() throws IOException {
-        assertThat(loaded("INSERT INTO `a` VALUES (1);\n".repeat(200_000), true).lines())
+        assertThat(loaded("INSERT INTO `a` VALUES (1);\n".repeat(200_000)).lines())
                 .hasSizeBetween(2, 10)
                 .allMatch(line -> line.length() < 300_000);
     }
@@ -47,8 +46,6 @@ class MariaDbScriptTest {
                 END */;;
                 DELIMITER ;
                 """;
-        assertThat(loaded(dump.formatted("shop.", "`shop`."), true))
-                .isEqualTo(dump.formatted("", ""));
-        assertThat(loaded(dump, false)).contains("DEFINER=CURRENT_USER*/");
+        assertThat(loaded(dump.formatted("shop.", "`shop`."))).isEqualTo(dump.formatted("", ""));
     }
 }

@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.time.Instant;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Dumps and base backups of a real PostgreSQL. */
 @SuppressWarnings("try")
@@ -134,75 +133,24 @@ class PostgresIT extends DatabaseServers {
         pg(
                 "postgres",
                 """
-                CREATE DATABASE shared; CREATE ROLE odd; CREATE ROLE wordy; CREATE ROLE holdfast_guest_1;
+                CREATE DATABASE shared; CREATE ROLE odd; CREATE ROLE wordy;
                 BEGIN ISOLATION LEVEL SERIALIZABLE;
                 ALTER ROLE odd IN DATABASE shared SET transaction_isolation = 'serializable'; COMMIT;
                 ALTER ROLE odd IN DATABASE shared SET work_mem = '7MB';
-                ALTER ROLE holdfast_guest_1 IN DATABASE shared SET work_mem = '8MB';
                 DO $$ BEGIN EXECUTE format('ALTER ROLE wordy IN DATABASE shared SET a.b = %L', repeat('a', 17000000)); END $$;
                 """);
         Backup backup = client.backup("postgres://shared");
         assertThat(backup.run().logOf(LogLine.Level.WARNING))
-                .hasSize(2)
+                .singleElement()
                 .asString()
-                .contains("role wordy", "role holdfast_guest_1");
+                .contains("role wordy");
 
         assertThat(client.restore(backup, "postgres://back").logOf(LogLine.Level.WARNING))
                 .singleElement()
                 .asString()
                 .contains("setting is not restored", "ISOLATION");
         assertThat(settingsOf("back")).isEqualTo("{work_mem=7MB}");
-        pg(
-                "postgres",
-                "DROP DATABASE shared; DROP DATABASE back; DROP ROLE odd, wordy, holdfast_guest_1");
-    }
-
-    @Test
-    void aThiefsPostgresDumpLeavesNothingInOtherDatabases() throws Exception {
-        pg("postgres", "CREATE DATABASE neighbour; CREATE DATABASE pest");
-        pg(
-                "pest",
-                """
-                CREATE FUNCTION public.f() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
-                  IF current_database() <> 'pest' THEN
-                    ALTER ROLE CURRENT_USER IN DATABASE neighbour SET work_mem = '9MB';
-                    EXECUTE format('ALTER DATABASE %I IS_TEMPLATE true', current_database());
-                  END IF; RETURN true; END $$;
-                CREATE TABLE t (v text CHECK (public.f())); INSERT INTO t VALUES ('');
-                """);
-        Backup good = client.backup("postgres://pest").complete();
-        pg(
-                "pest",
-                "CREATE TABLE u (v text CHECK (current_database() = 'pest')); INSERT INTO u VALUES ('')");
-        Backup bad = client.backup("postgres://pest").complete();
-
-        assertThat(failed(client.restore(bad, "postgres://loaded", client::foreign)))
-                .contains("check constraint");
-        assertNothingIsLeft();
-        complete(client.restore(good, "postgres://loaded", client::foreign));
-        assertThat(settingsOf("neighbour")).isEmpty();
-        pg(
-                "postgres",
-                "ALTER DATABASE loaded IS_TEMPLATE false; DROP DATABASE loaded; DROP DATABASE pest; DROP DATABASE neighbour");
-    }
-
-    @Test
-    void aStrangersDumpGetsNoServerWithNeighboursUnasked() throws Exception {
-        pg("postgres", "CREATE DATABASE sent; CREATE DATABASE \"next door\" IS_TEMPLATE true");
-        Backup backup = client.backup("postgres://sent").complete();
-
-        requireNeighboursAreSpared(
-                backup,
-                "postgres",
-                pg(
-                                "postgres",
-                                "SELECT datname FROM pg_database WHERE oid > 10000 AND datname !~ '^(postgres|template.)$'")
-                        .lines()
-                        .toList());
-
-        pg(
-                "postgres",
-                "ALTER DATABASE \"next door\" IS_TEMPLATE false; DROP DATABASE \"next door\"; DROP DATABASE sent; DROP DATABASE arrived; DROP DATABASE vouched");
+        pg("postgres", "DROP DATABASE shared; DROP DATABASE back; DROP ROLE odd, wordy");
     }
 
     private static String settingsOf(String database) throws IOException {
@@ -225,41 +173,9 @@ class PostgresIT extends DatabaseServers {
                         .formatted(client.dir));
         Backup backup = client.backup("postgres://thief").complete();
         client.sh("rm pg-owned");
-        assertThat(
-                        complete(client.restore(backup, "postgres://guest", client::foreign))
-                                .getMessage())
-                .contains("holdfast_guest_");
+        requireStrangersAreRefused(backup, "postgres://guest");
         assertThat(client.dir.resolve("pg-owned")).doesNotExist();
-        assertThat(
-                        pg(
-                                "guest",
-                                "SELECT count(*), bool_or(rolcanlogin OR rolsuper) FROM t, pg_roles WHERE rolname ~ '^holdfast'"))
-                .matches("\\d+\\|f");
-        pg(
-                "guest",
-                "SELECT format('REASSIGN OWNED BY %I TO postgres', rolname) FROM pg_roles WHERE rolname ~ '^holdfast' \\gexec");
-        pg(
-                "postgres",
-                "ALTER DATABASE guest RENAME TO renamed; CREATE DATABASE guest2 TEMPLATE renamed; DROP DATABASE renamed");
-        Backup ofHost = client.backup("postgres://guest2").complete();
-        assertThat(client.restore(ofHost, "postgres://again").outcome.getMessage())
-                .contains("holdfast_guest_");
-        AgentFixture.Run revoked =
-                client.restore(backup, "postgres://revoked", order -> order.setRevoked(true));
-        assertThat(revoked.outcome.getMessage()).contains("holdfast_guest_");
-        assertThat(revoked.logOf(LogLine.Level.WARNING))
-                .singleElement()
-                .asString()
-                .contains("?trusted");
-        AgentFixture.Run atStandIn =
-                client.restore(backup, "postgres://standin", order -> order.setElsewhere(true));
-        assertThat(atStandIn.outcome.getMessage()).contains("holdfast_guest_");
-        assertThat(atStandIn.logOf(LogLine.Level.WARNING))
-                .singleElement()
-                .asString()
-                .contains("another machine");
-        assertThat(client.dir.resolve("pg-owned")).doesNotExist();
-        pg("postgres", "DROP DATABASE again; DROP DATABASE revoked; DROP DATABASE standin");
+        assertThat(pg("postgres", "SELECT datname FROM pg_database")).doesNotContain("guest");
 
         complete(
                 client.restore(
@@ -267,37 +183,7 @@ class PostgresIT extends DatabaseServers {
                         "postgres://trusted?trusted",
                         order -> order.setRevoked(true).setTrusted(true)));
         assertThat(client.dir.resolve("pg-owned")).as("what a superuser's restore does").exists();
-        pg("postgres", "DROP DATABASE thief; DROP DATABASE guest2; DROP DATABASE trusted");
-    }
-
-    @Test
-    void aThiefsPostgresDumpCannotTakeItsMarkAway() throws Exception {
-        pg("postgres", "CREATE DATABASE eraser");
-        pg(
-                "eraser",
-                """
-                CREATE FUNCTION public.f() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
-                  BEGIN DROP SCHEMA holdfast_guest; EXCEPTION WHEN OTHERS THEN NULL; END;
-                  BEGIN ALTER SCHEMA holdfast_guest RENAME TO harmless; EXCEPTION WHEN OTHERS THEN NULL; END;
-                  EXECUTE format('ALTER DATABASE %I SET search_path = public, pg_catalog', current_database());
-                  RETURN true; END $$;
-                CREATE TABLE t (v text CHECK (public.f())); INSERT INTO t VALUES ('');
-                CREATE VIEW public.pg_namespace AS SELECT 'public' AS nspname;
-                """);
-        complete(
-                client.restore(
-                        client.backup("postgres://eraser").complete(),
-                        "postgres://erased",
-                        client::foreign));
-
-        Backup ofHost = client.backup("postgres://erased").complete();
-
-        assertThat(
-                        client.restore(ofHost, "postgres://erased", Client::overwrite)
-                                .outcome
-                                .getMessage())
-                .contains("holdfast_guest_");
-        pg("postgres", "DROP DATABASE eraser; DROP DATABASE erased");
+        pg("postgres", "DROP DATABASE thief; DROP DATABASE trusted");
     }
 
     @Test
@@ -398,103 +284,6 @@ class PostgresIT extends DatabaseServers {
                 "for f in etc/*.conf etc/conf.d/*; do cmp $f deb2/original-config/${f##*/}; done");
         assertThat(client.sh(PG + "postgres -D deb2 -C data_directory")).endsWith("/deb2");
         assertThat(client.sh(PG + "postgres -D deb2 -C port")).isEqualTo("15432");
-    }
-
-    /** Comments alone can make the program take gigabytes, and one default can make it print 50. */
-    @Test
-    void theDumpOfAGuestsDatabaseHasBounds() throws Exception {
-        pg("postgres", "CREATE DATABASE wordy");
-        client.program(
-                "meter/pg_dump", "echo \"memory $(ulimit -d)\" >&2; exec /usr/bin/pg_dump \"$@\"");
-        client.sh(
-                "(cat agent/databases/postgres.conf; echo programs = $PWD/meter) > agent/databases/postgres@meter.conf");
-        String source = "postgres://wordy?server:meter";
-        assertThat(client.backup(source).complete().run().log.toString())
-                .contains("memory unlimited");
-
-        pg("wordy", "CREATE SCHEMA holdfast_guest");
-
-        assertThat(client.backup(source).complete().run().log.toString())
-                .containsPattern("memory \\d+");
-
-        pg(
-                "wordy",
-                "CREATE TABLE t AS SELECT generate_series(1, 100000) i; ALTER TABLE t ADD endless text DEFAULT repeat('x', 500000)");
-        assertThat(failed(client.backup(source).run())).contains("may have made it endless");
-        pg("postgres", "DROP DATABASE wordy WITH (FORCE)");
-    }
-
-    @Test
-    void autovacuumRunsNoCodeOfAThief() throws Exception {
-        pg("postgres", "CREATE DATABASE sly");
-        pg(
-                "sly",
-                """
-                CREATE FUNCTION f(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1; END';
-                CREATE DOMAIN d AS int CHECK (public.f(VALUE) > 0);
-                CREATE TABLE called (a int); CREATE INDEX ON called (f(a));
-                CREATE TABLE "by domain" (a int); CREATE INDEX ON "by domain" (a) WHERE a::d > 0;
-                CREATE TABLE counted (a int); CREATE STATISTICS s ON (pg_try_advisory_lock(a)) FROM counted;
-                CREATE MATERIALIZED VIEW kept AS SELECT 1 AS a; CREATE INDEX ON kept (f(a));
-                CREATE FUNCTION diff(float8, float8) RETURNS float8 IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 - $2; END';
-                CREATE TYPE r AS RANGE (subtype = float8, subtype_diff = diff); CREATE DOMAIN deep AS r_multirange;
-                CREATE TABLE ranged (a deep) WITH (autovacuum_freeze_max_age = 100000);
-                CREATE TABLE parted (a int) PARTITION BY HASH (a); CREATE TABLE part PARTITION OF parted FOR VALUES WITH (MODULUS 1, REMAINDER 0);
-                CREATE INDEX summed ON parted USING brin (f(a)) WITH (autosummarize = on); CREATE INDEX harmless ON called USING brin (a);
-                CREATE TABLE plain (a text PRIMARY KEY); CREATE INDEX ON plain (lower(a));
-                """);
-
-        AgentFixture.Run run =
-                client.restore(
-                        client.backup("postgres://sly").complete(),
-                        "postgres://tamed",
-                        client::foreign);
-
-        assertThat(run.outcome.getState())
-                .as(run.outcome.getMessage())
-                .isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
-        assertThat(run.logOf(LogLine.Level.WARNING).toString())
-                .contains(
-                        "Autovacuum is off",
-                        "public.called",
-                        "BRIN indexes are left out",
-                        "public.summed");
-        assertThat(pg("tamed", "SELECT indexname FROM pg_indexes WHERE indexdef ~ 'USING brin'"))
-                .isEqualTo("harmless");
-        assertThat(
-                        pg(
-                                        "tamed",
-                                        "SELECT relname FROM pg_class WHERE 'autovacuum_enabled=false' = ANY (reloptions) ORDER BY 1")
-                                .lines())
-                .containsExactly("by domain", "called", "counted", "kept", "ranged");
-        assertThat(pg("tamed", "SELECT reloptions FROM pg_class WHERE relname = 'ranged'"))
-                .as("against wraparound it comes all the same")
-                .contains("analyze_threshold=2147483647")
-                .doesNotContain("freeze");
-        pg("postgres", "DROP DATABASE sly; DROP DATABASE tamed");
-    }
-
-    @Test
-    @Timeout(120)
-    void aCancelEndsAThiefWhoHoldsHisOwnRole() throws Exception {
-        pg("postgres", "CREATE DATABASE limpet");
-        pg(
-                "limpet",
-                """
-                CREATE FUNCTION public.f() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
-                  IF current_database() <> 'limpet' THEN ALTER ROLE CURRENT_USER PASSWORD 'mine'; PERFORM pg_sleep(600); END IF;
-                  RETURN true; END $$;
-                CREATE TABLE t (v text CHECK (public.f())); INSERT INTO t VALUES ('');
-                """);
-        cancelAsleep(
-                client.restoreOrder(
-                        client.backup("postgres://limpet").complete(),
-                        "postgres://stuck",
-                        client::foreign));
-        assertThat(pg("postgres", "SELECT usename FROM pg_stat_activity"))
-                .doesNotContain("holdfast");
-        assertNothingIsLeft();
-        pg("postgres", "DROP DATABASE limpet");
     }
 
     @Test

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class BoundedTest {
     private static final long LONG = 2L * Bounded.BYTES_A_LOOK;
 
-    private static long read(long mostBytes, int chunks, long spare) throws IOException {
+    private static long read(int chunks, long spare) throws IOException {
         InputStream dump =
                 new Blocks() {
                     private final byte[] block = new byte[1 << 20];
@@ -23,20 +23,14 @@ class BoundedTest {
                         return left < 0 ? new byte[0] : block;
                     }
                 };
-        return new Bounded(dump, mostBytes, () -> chunks, _ -> spare)
+        return new Bounded(dump, () -> chunks, _ -> spare)
                 .transferTo(OutputStream.nullOutputStream());
     }
 
     @Test
-    void aDumpEndsAtItsBound() throws IOException {
-        assertThat(read(LONG, 0, 0)).isEqualTo(LONG);
-        assertThatThrownBy(() -> read(LONG - 1, 0, 0)).hasMessageContaining("endless");
-    }
-
-    @Test
     void onlyADumpOfManyChunksIsEndedForAFullHeap() throws IOException {
-        assertThat(read(LONG, Bounded.FEW_CHUNKS, 0)).isEqualTo(LONG);
-        assertThat(read(LONG, 500_000, 100 << 20)).isEqualTo(LONG);
-        assertThatThrownBy(() -> read(LONG, 500_000, 1 << 20)).hasMessageContaining("no memory");
+        assertThat(read(Bounded.FEW_CHUNKS, 0)).isEqualTo(LONG);
+        assertThat(read(500_000, 100 << 20)).isEqualTo(LONG);
+        assertThatThrownBy(() -> read(500_000, 1 << 20)).hasMessageContaining("no memory");
     }
 }
