@@ -87,12 +87,27 @@ final class BinlogEvent {
         return head;
     }
 
-    /** In the place of {@link #head}: its time and size, and zeros, as an event that the decoder passes over. */
-    byte[] blankHead() {
+    /** In the place of {@link #head}: its time and size, as much of a note as fits, and zeros, as an event that the decoder passes over. */
+    byte[] blankHead(String note) {
         byte[] blank = Arrays.copyOf(Arrays.copyOf(head, HEADER), head.length);
         blank[4] = IGNORABLE;
         blank[HEADER - 2] = (byte) MAY_BE_IGNORED;
+        System.arraycopy(
+                note.getBytes(ISO_8859_1),
+                0,
+                blank,
+                HEADER,
+                Math.min(note.length(), blank.length - HEADER));
         return blank;
+    }
+
+    /** What {@link #blankHead} has noted; empty for any other event. */
+    String note() throws JobFailed {
+        int end = HEADER;
+        while (type() == IGNORABLE && end < head.length && head[end] != 0) {
+            end++;
+        }
+        return text(HEADER, end);
     }
 
     long size() {

@@ -130,7 +130,7 @@ final class BinlogUntil {
                 reached = late;
                 log.chosen.set(number, afterDump && !late && !prepares);
             } else if (afterDump && !late) {
-                notPlayed(statement);
+                notPlayed(statement.isEmpty() ? event.note() : logged.gist(statement));
             }
         }
 
@@ -166,12 +166,12 @@ final class BinlogUntil {
         }
 
         /** The decoder chooses statements by the database that their session used, and not by what they change. */
-        private void notPlayed(String statement) {
-            if (!log.told && logged.isNamedIn(statement)) {
+        private void notPlayed(String gist) {
+            if (!log.told && !gist.isEmpty()) {
                 log.told = true;
                 warnings.accept(
                         "%s has statements that name %s and were not played; the first one: %.200s"
-                                .formatted(log.name, database, printable(statement)));
+                                .formatted(log.name, database, printable(gist)));
             }
         }
     }

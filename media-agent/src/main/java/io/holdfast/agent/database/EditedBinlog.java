@@ -31,10 +31,10 @@ abstract class EditedBinlog extends Blocks {
         return event.head();
     }
 
-    final byte[] blank(BinlogEvent event) {
+    final byte[] blank(BinlogEvent event, String note) {
         unread = event.unread();
         blanks = true;
-        return event.blankHead();
+        return event.blankHead(note);
     }
 
     /** @param instead a whole event, or no bytes */

@@ -12,7 +12,7 @@ import java.util.BitSet;
  * position holds, and a file that grows gives the same chunks again.
  *
  * <p>Of others' transactions stays what {@link BinlogUntil} asks of them: their beginnings, the names of XA transactions, and
- * statements that name a table of the database.
+ * the {@linkplain LoggedDatabase#gist gist} of statements that name a table of the database.
  */
 final class OwnBinlog {
     private final LoggedDatabase database;
@@ -64,16 +64,16 @@ final class OwnBinlog {
             if (event.begins()) {
                 number++;
             }
-            return own.get(number) || isAskedOfOthers(event) ? keep(event) : blank(event);
+            return own.get(number) || isAskedOfOthers(event)
+                    ? keep(event)
+                    : blank(event, database.gist(event.statement()));
         }
 
-        private boolean isAskedOfOthers(BinlogEvent event) throws JobFailed {
-            String statement = event.statement();
+        private static boolean isAskedOfOthers(BinlogEvent event) throws JobFailed {
             return event.begins()
                     || event.isIncident()
                     || event.isXaPrepare()
-                    || statement.startsWith("XA ")
-                    || database.isNamedIn(statement);
+                    || event.statement().startsWith("XA ");
         }
     }
 }

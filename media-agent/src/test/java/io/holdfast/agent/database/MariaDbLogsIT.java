@@ -76,6 +76,7 @@ class MariaDbLogsIT extends DatabaseServers {
                 INSERT INTO his.t VALUES ('own row');
                 XA START 'x'; INSERT INTO t VALUES ('salary'); XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x';
                 SET binlog_format = STATEMENT, @v = 'salary'; INSERT INTO t VALUES (@v);
+                CREATE TABLE u (v TEXT) COMMENT 'his.salary'; CREATE VIEW w AS SELECT v, 'salary' FROM his.t;
                 CREATE USER salary IDENTIFIED BY 'salary'; DROP USER salary\
                 """);
         Backup second = client.after(first, "mariadb://his").complete();
