@@ -26,7 +26,8 @@ import java.util.stream.IntStream;
  * them at each opening. A pack with nothing to do takes four bytes here. Thread-safe.
  */
 final class Backlog {
-    private static final int BLOCK_BYTES = 4096;
+    /** Of a file system. */
+    static final int BLOCK_BYTES = 4096;
 
     /** Packs that are written to, and since when. */
     private final Map<Integer, Instant> open = new HashMap<>();

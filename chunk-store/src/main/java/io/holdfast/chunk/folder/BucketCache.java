@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
+import java.util.stream.LongStream;
 
 /**
  * Reads ranges of objects, and keeps the last 48 MiB in memory. One small frame costs one small request. Who reads
@@ -22,7 +23,9 @@ final class BucketCache {
     /** What one request fetches for a reader who reads in order. */
     static final int SPAN_BYTES = 4 << 20;
 
-    private static final int BLOCK_BYTES = 256 << 10;
+    /** The least that one fetches. */
+    static final int BLOCK_BYTES = 256 << 10;
+
     private static final int SPAN = SPAN_BYTES / BLOCK_BYTES;
     private static final int SPANS_AHEAD = 2;
     private static final int MAX_BLOCKS = 192;
@@ -43,14 +46,22 @@ final class BucketCache {
      * Copies {@code length} bytes of an object into {@code target}.
      *
      * @param objectBytes how long the object should be
+     * @param readsOn false for a reader who jumps, and so has no use for the next bytes
      * @throws EOFException when it ends before these bytes do
      */
-    void read(Held object, long objectBytes, long offset, byte[] target, int at, int length)
+    void read(
+            Held object,
+            long objectBytes,
+            long offset,
+            byte[] target,
+            int at,
+            int length,
+            boolean readsOn)
             throws IOException {
         long first = offset / BLOCK_BYTES;
         long end = Math.ceilDiv(offset + length, BLOCK_BYTES);
         int done = 0;
-        for (CompletableFuture<byte[]> coming : ask(object, objectBytes, first, end)) {
+        for (CompletableFuture<byte[]> coming : ask(object, objectBytes, first, end, readsOn)) {
             byte[] block = await(coming);
             int from = (int) ((offset + done) % BLOCK_BYTES);
             int some = Math.min(length - done, BLOCK_BYTES - from);
@@ -63,9 +74,9 @@ final class BucketCache {
     }
 
     private synchronized List<CompletableFuture<byte[]>> ask(
-            Held object, long objectBytes, long first, long end) {
+            Held object, long objectBytes, long first, long end, boolean readsOn) {
         long all = Math.ceilDiv(objectBytes, BLOCK_BYTES);
-        boolean inOrder = has(object, first - 1) && has(object, first - 2);
+        boolean inOrder = readsOn && has(object, first - 1) && has(object, first - 2);
         long spanEnd = Math.min(all, Math.ceilDiv(end, SPAN) * SPAN);
         List<CompletableFuture<byte[]>> wanted =
                 request(object, first, inOrder ? Math.max(end, spanEnd) : end);
@@ -82,6 +93,12 @@ final class BucketCache {
             blocks.remove(blocks.keySet().iterator().next());
         }
         return wanted.subList(0, (int) (end - first));
+    }
+
+    /** Whether these bytes of an object are here, or on their way. */
+    synchronized boolean has(Held object, long offset, int length) {
+        return LongStream.range(offset / BLOCK_BYTES, Math.ceilDiv(offset + length, BLOCK_BYTES))
+                .allMatch(number -> has(object, number));
     }
 
     private boolean has(Held object, long number) {

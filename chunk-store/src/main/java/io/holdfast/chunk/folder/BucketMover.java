@@ -341,7 +341,9 @@ public final class BucketMover {
         }
         PackMap.Parsed before = withIndex(pack);
         long length = home.bytes(pack);
-        Stretches kept = frames(pack, before.index, _ -> true).orElse(Stretches.whole(length));
+        Stretches kept =
+                PackIndexFile.stretches(before.index, home.indexName(pack), _ -> true)
+                        .orElse(Stretches.whole(length));
         Stretches within = kept.and(Stretches.whole(length));
         Held data = copy(pack, within);
         maps.update(
@@ -415,25 +417,6 @@ public final class BucketMover {
         return maps.still(() -> new PackMap.Parsed(maps.of(pack), home.index(pack)));
     }
 
-    /** The pack's header and its frames of some kinds, with their record headers; empty when the index is damaged. */
-    private Optional<Stretches> frames(int pack, byte[] index, Predicate<FrameKind> kinds)
-            throws IOException {
-        return PackIndexFile.parse(index, home.indexName(pack))
-                .map(content -> {
-                    List<Stretch> stretches = new ArrayList<>();
-                    stretches.add(new Stretch(0, PackFormat.HEADER_BYTES));
-                    for (PackIndexFile.Entry entry : content.entries()) {
-                        if (kinds.test(entry.kind())) {
-                            long at = entry.offset();
-                            stretches.add(
-                                    new Stretch(
-                                            at - PackFormat.RECORD_BYTES, at + entry.frameBytes()));
-                        }
-                    }
-                    return Stretches.of(stretches);
-                });
-    }
-
     private void makeRoom() throws IOException {
         makeRoom(fileStore.getUsableSpace(), fileStore.getTotalSpace());
     }
@@ -461,7 +444,9 @@ public final class BucketMover {
         if (claim.sent() < pack) {
             save(claim.havingSent(backlog.highestSent()));
         }
-        Stretches stay = frames(pack, home.index(pack), kinds).orElse(Stretches.NONE);
+        Stretches stay =
+                PackIndexFile.stretches(home.index(pack), home.indexName(pack), kinds)
+                        .orElse(Stretches.NONE);
         PackMap now = maps.of(pack);
         if (now.cached || now.here.and(stay).bytes() < now.here.bytes()) {
             maps.update(

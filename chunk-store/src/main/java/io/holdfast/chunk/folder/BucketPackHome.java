@@ -1,5 +1,6 @@
 package io.holdfast.chunk.folder;
 
+import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
 import java.io.EOFException;
@@ -32,6 +33,7 @@ final class BucketPackHome implements PackHome {
 
     private final Bucket.Opener opener;
     private final BucketCache cache = new BucketCache(this::bucket);
+    private final NodeShelf shelf;
 
     /** Held while the file of a pack is replaced. */
     private final Object replacing = new Object();
@@ -52,6 +54,7 @@ final class BucketPackHome implements PackHome {
         this.maps = new PackMaps(folder.resolve(FolderPackHome.PACKS), disk, backlog::changed);
         this.settings = settings;
         this.opener = opener;
+        this.shelf = new NodeShelf(folder.resolve(FolderPackHome.PACKS), this);
     }
 
     synchronized Bucket bucket() throws IOException {
@@ -128,6 +131,12 @@ final class BucketPackHome implements PackHome {
 
     @Override
     public void read(int pack, long offset, byte[] target) throws IOException {
+        readAnywhere(pack, offset, target, true);
+    }
+
+    /** From the file, or else from the bucket. */
+    private void readAnywhere(int pack, long offset, byte[] target, boolean readsOn)
+            throws IOException {
         PackMap map = maps.of(pack);
         while (true) {
             if (isHere(map, offset, target.length)) {
@@ -138,7 +147,7 @@ final class BucketPackHome implements PackHome {
                 }
             }
             try {
-                readFromBucket(map, offset, target);
+                readFromBucket(map, offset, target, readsOn);
                 return;
             } catch (IOException e) {
                 PackMap before = map;
@@ -152,6 +161,20 @@ final class BucketPackHome implements PackHome {
     }
 
     @Override
+    public void read(int pack, long offset, byte[] target, FrameKind kind) throws IOException {
+        if (kind == FrameKind.NODE && isFar(pack, offset, target.length)) {
+            PackMap map = maps.of(pack);
+            if (shelf.read(map, offset, target)) {
+                return;
+            }
+            if (!cache.has(map.data, map.stored.squeezed(offset), target.length)) {
+                shelf.requested(map);
+            }
+        }
+        readAnywhere(pack, offset, target, kind != FrameKind.NODE);
+    }
+
+    @Override
     public boolean isFar(int pack, long offset, int length) throws IOException {
         return !isHere(maps.of(pack), offset, length);
     }
@@ -160,7 +183,8 @@ final class BucketPackHome implements PackHome {
         return !map.isInBucket() || map.here.bytes(offset, offset + length) == length;
     }
 
-    private void readFromBucket(PackMap map, long offset, byte[] target) throws IOException {
+    private void readFromBucket(PackMap map, long offset, byte[] target, boolean readsOn)
+            throws IOException {
         if (offset + target.length > map.length) {
             throw new EOFException("ends before byte " + (offset + target.length));
         }
@@ -174,7 +198,8 @@ final class BucketPackHome implements PackHome {
                     map.stored.squeezed(part.from()),
                     target,
                     (int) (part.from() - offset),
-                    (int) (part.to() - part.from()));
+                    (int) (part.to() - part.from()),
+                    readsOn);
         }
     }
 
@@ -182,6 +207,7 @@ final class BucketPackHome implements PackHome {
     public void refresh() throws IOException {
         local.refresh();
         cache.clear();
+        shelf.clearIfIdle();
     }
 
     @Override
@@ -295,6 +321,7 @@ final class BucketPackHome implements PackHome {
                 open.close();
             }
         }
+        shelf.clear();
         local.close();
     }
 }

@@ -1,5 +1,6 @@
 package io.holdfast.chunk.folder;
 
+import io.holdfast.chunk.FrameKind;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
@@ -60,6 +61,11 @@ interface PackHome extends Closeable {
      * @throws IOException one that {@link #isLost} when the pack is absent or ends too early
      */
     void read(int pack, long offset, byte[] target) throws IOException;
+
+    /** The same of a frame or its record header. Nodes are read in an order that a client has chosen. */
+    default void read(int pack, long offset, byte[] target, FrameKind kind) throws IOException {
+        read(pack, offset, target);
+    }
 
     /** Whether a {@link #read} of these bytes asks a bucket. */
     default boolean isFar(int pack, long offset, int length) throws IOException {

@@ -3,11 +3,15 @@ package io.holdfast.chunk.folder;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.folder.PackHome.Stretch;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /**
  * The bytes of a pack's index {@code packs/0000000001.idx}: what is in the pack and where, so that
@@ -132,5 +136,24 @@ final class PackIndexFile {
             }
         }
         return Optional.empty();
+    }
+
+    /** The pack's header and its frames of some kinds, with their record headers; empty when the index is damaged. */
+    static Optional<Stretches> stretches(byte[] index, String name, Predicate<FrameKind> kinds)
+            throws IOException {
+        return parse(index, name)
+                .map(content -> {
+                    List<Stretch> stretches = new ArrayList<>();
+                    stretches.add(new Stretch(0, PackFormat.HEADER_BYTES));
+                    for (Entry entry : content.entries()) {
+                        if (kinds.test(entry.kind())) {
+                            long at = entry.offset();
+                            stretches.add(
+                                    new Stretch(
+                                            at - PackFormat.RECORD_BYTES, at + entry.frameBytes()));
+                        }
+                    }
+                    return Stretches.of(stretches);
+                });
     }
 }

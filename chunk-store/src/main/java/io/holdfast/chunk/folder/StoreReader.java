@@ -15,6 +15,8 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.IntConsumer;
 
 /**
@@ -26,6 +28,9 @@ import java.util.function.IntConsumer;
 public final class StoreReader implements Closeable {
     /** A pack more than this fills the room of a table in the heap, and does not double it. */
     private static final int TABLE_FRAMES = (1 << 20) - PackFormat.MAX_FRAMES;
+
+    /** So many are read in the order of the log, and not in that of a manifest: in a bucket, each jump is a request. */
+    private static final int CHUNKS_A_PASS = 500_000;
 
     private final Path folder;
     private final PackHome home;
@@ -85,7 +90,7 @@ public final class StoreReader implements Closeable {
             throw new StoreException.Missing("Chunk " + id + " is not in store " + folder);
         }
         byte[] frame = new byte[at.frameBytes()];
-        home.read(at.pack(), at.offset(), frame);
+        home.read(at.pack(), at.offset(), frame, at.kind());
         if (!Frame.id(frame).equals(id)) {
             throw new StoreException.Corrupt(
                     "Chunk " + id + " in " + home.packName(at.pack()) + " is damaged");
@@ -119,6 +124,7 @@ public final class StoreReader implements Closeable {
             var _ = manifest.root(root);
             FrameSet seen = new FrameSet();
             Deque<Reference> nodes = new ArrayDeque<>(List.of(root));
+            SortedMap<Integer, Reference> chunks = new TreeMap<>();
             while (!nodes.isEmpty()) {
                 for (Reference child : manifest.children(nodes.pop())) {
                     int number = index.held(child.id());
@@ -132,8 +138,14 @@ public final class StoreReader implements Closeable {
                     if (index.kind(number) == FrameKind.NODE) {
                         nodes.push(child);
                     } else {
-                        opened.accept(opener.data(child, read(child.id())).length);
+                        chunks.put(number, child);
                     }
+                }
+                if (nodes.isEmpty() || chunks.size() >= CHUNKS_A_PASS) {
+                    for (Reference chunk : chunks.values()) {
+                        opened.accept(opener.data(chunk, read(chunk.id())).length);
+                    }
+                    chunks.clear();
                 }
             }
         }

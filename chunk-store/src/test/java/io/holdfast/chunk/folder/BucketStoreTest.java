@@ -31,6 +31,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -444,6 +445,42 @@ class BucketStoreTest {
         try (FolderChunkStore again = open(other)) {
             assertWhole(again, kept);
             assertThat(again.holds(Samples.id(second.getLast()))).as("not locked").isFalse();
+        }
+    }
+
+    /** Twice what the cache holds, and each node far from its child. */
+    @Test
+    void aShuffledManifestCostsRequestsByItsBytesAndNotByItsNodes() throws Exception {
+        packBytes = 16 << 20;
+        reopen();
+        put(first);
+        Reference chain = Reference.of(PieceHeader.parse(first.getLast()).root(), new byte[32]);
+        List<byte[]> frames = new ArrayList<>();
+        try (Sealer sealer = Samples.sealer()) {
+            for (int i = 0; i < 25_000; i++) {
+                Sealer.Sealed link = sealer.node(Samples.bytes(i, 4000), List.of(chain.id()));
+                frames.add(link.frame());
+                chain = link.reference();
+            }
+        }
+        Collections.shuffle(frames, new Random(1));
+        frames.add(Samples.piece(chain).frame());
+        put(frames);
+        flush();
+
+        try (FolderChunkStore again = fetched(Instant.MAX)) {
+            long before = requests();
+            assertThat(again.commitPiece(Samples.SESSION, frames.getLast())).isEmpty();
+            assertThat(requests() - before).isLessThan(2 * storedBytes() / BucketCache.BLOCK_BYTES);
+
+            again.checkPacks();
+            before = requests();
+            assertWhole(again, frames.subList(0, 10));
+            assertThat(requests()).as("while they are in use").isEqualTo(before);
+            again.checkPacks();
+            again.checkPacks();
+            assertWhole(again, frames.subList(0, 10));
+            assertThat(requests()).as("their room was given back").isGreaterThan(before);
         }
     }
 

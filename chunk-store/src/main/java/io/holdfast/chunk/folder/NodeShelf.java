@@ -1,0 +1,150 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.folder.PackHome.Stretch;
+import io.holdfast.chunk.folder.PackMap.Held;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bounds what a walk costs through manifests that only the bucket has. A client chooses the order of its nodes, and can make each
+ * one miss the {@link BucketCache}. So once the nodes of a pack have taken as many requests as the pack has blocks, all of them are
+ * read in order into a sparse file without a name. In whatever order, a walk then reads each pack about twice.
+ *
+ * <p>The file takes half of the disk's free room at most, and goes when it is no longer used. Thread-safe; nobody waits here for
+ * another one's request.
+ */
+final class NodeShelf {
+    private final Path folder;
+    private final PackHome home;
+    private final Map<Held, Integer> requests = new HashMap<>();
+    private @Nullable Scratch scratch;
+    private boolean used;
+
+    private static final class Scratch {
+        final RandomAccessFile file;
+        final FileStore disk;
+
+        /** Where each pack begins in the file, once all its nodes are there. */
+        final Map<Held, Long> starts = new HashMap<>();
+
+        long end;
+        long takenBytes;
+
+        /** A store may be read where it is mounted read-only. */
+        Scratch(Path folder) throws IOException {
+            Path name =
+                    Files.isWritable(folder)
+                            ? Files.createTempFile(folder, "nodes", Disk.TEMPORARY)
+                            : Files.createTempFile("holdfast-nodes", Disk.TEMPORARY);
+            try {
+                disk = Files.getFileStore(name.resolveSibling("."));
+                file = new RandomAccessFile(name.toFile(), "rw");
+            } finally {
+                Files.deleteIfExists(name);
+            }
+        }
+    }
+
+    /** @param folder on whose disk the file is to be */
+    NodeShelf(Path folder, PackHome home) {
+        this.folder = folder;
+        this.home = home;
+    }
+
+    /** Reads a NODE frame, or its record header. @return false when its pack is not here */
+    synchronized boolean read(PackMap map, long offset, byte[] target) {
+        used = true;
+        Scratch open = scratch;
+        Long start = open == null ? null : open.starts.get(map.data);
+        if (open == null || start == null) {
+            return false;
+        }
+        try {
+            open.file.seek(start + offset);
+            open.file.readFully(target);
+            return true;
+        } catch (IOException e) {
+            return false; // the bucket has it, and a bad copy must not pass for damage
+        }
+    }
+
+    /** Counts a request for a node, and fetches all nodes of its pack when that is due. */
+    void requested(PackMap map) {
+        if (isDue(map)) {
+            try {
+                fetch(map);
+            } catch (IOException e) {
+                // Reads go on at the bucket, and tell of its trouble themselves.
+            }
+        }
+    }
+
+    /** Due again after as many more: there may have been no room. */
+    private synchronized boolean isDue(PackMap map) {
+        long blocks = Math.ceilDiv(map.stored.bytes(), BucketCache.BLOCK_BYTES);
+        return requests.merge(map.data, 1, Integer::sum) % (blocks + 1) == 0;
+    }
+
+    private void fetch(PackMap map) throws IOException {
+        Optional<Stretches> nodes =
+                PackIndexFile.stretches(
+                        home.index(map.pack),
+                        home.indexName(map.pack),
+                        kind -> kind == FrameKind.NODE);
+        if (nodes.isEmpty()) {
+            return;
+        }
+        Scratch open;
+        long start;
+        synchronized (this) {
+            open = scratch != null ? scratch : new Scratch(folder);
+            scratch = open;
+            long bytes = (long) Backlog.BLOCK_BYTES * nodes.get().blocks(Backlog.BLOCK_BYTES);
+            if (open.takenBytes + bytes > open.disk.getUsableSpace() - bytes) {
+                return;
+            }
+            start = open.end;
+            open.end += Math.ceilDiv(map.length, Backlog.BLOCK_BYTES) * Backlog.BLOCK_BYTES;
+            open.takenBytes += bytes;
+        }
+        for (Stretch part : nodes.get().all()) {
+            for (long at = part.from(); at < part.to(); at += BucketCache.SPAN_BYTES) {
+                byte[] bytes = new byte[(int) Math.min(BucketCache.SPAN_BYTES, part.to() - at)];
+                home.read(map.pack, at, bytes);
+                synchronized (this) {
+                    used = true;
+                    open.file.seek(start + at);
+                    open.file.write(bytes);
+                }
+            }
+        }
+        synchronized (this) {
+            open.starts.put(map.data, start);
+        }
+    }
+
+    /** Gives the room back if no node was asked for since the last call. */
+    synchronized void clearIfIdle() throws IOException {
+        if (!used) {
+            clear();
+        }
+        used = false;
+    }
+
+    synchronized void clear() throws IOException {
+        Scratch open = scratch;
+        scratch = null;
+        requests.clear();
+        if (open != null) {
+            open.file.close();
+        }
+    }
+}
