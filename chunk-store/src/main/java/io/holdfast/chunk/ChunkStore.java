@@ -154,6 +154,11 @@ public interface ChunkStore extends AutoCloseable {
     /** What the store holds now. */
     Usage usage();
 
+    /** Whether its chunks leave the disk for a bucket. Manifests stay. */
+    default boolean hasBucket() {
+        return false;
+    }
+
     /**
      * Frames and bytes held, and what there is room for.
      *

@@ -272,6 +272,11 @@ public final class FolderChunkStore implements CollectedStore {
         return mover;
     }
 
+    @Override
+    public boolean hasBucket() {
+        return mover.isPresent();
+    }
+
     /** What was done so that frames which the store held are as much work as new ones. */
     Repeated.Work repeatedWork() {
         return repeated.work();

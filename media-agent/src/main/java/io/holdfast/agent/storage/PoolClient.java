@@ -340,6 +340,11 @@ public final class PoolClient implements Storage {
                         .collect(
                                 Collectors.toMap(
                                         Map.Entry::getKey, Map.Entry::getValue, Long::sum)),
+                all.stream()
+                        .mapToLong(StoreStatus::bucketDiskBytes)
+                        .filter(bytes -> bytes > 0)
+                        .min()
+                        .orElse(0),
                 LogPosition.START);
     }
 }

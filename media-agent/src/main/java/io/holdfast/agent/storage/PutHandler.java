@@ -14,6 +14,8 @@ import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.gc.FrameSet;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -136,7 +138,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
                     "Frame has sequence number " + frames.sequence + ", expected " + (appended + 1),
                     "Number the frames of a stream 1, 2, 3, ...");
         }
-        requireFrames(session, frames);
+        List<FrameKind> kinds = requireFrames(session, frames);
         long frameBytes = 0;
         long bytes = 0;
         for (int i = 0; i < frames.count(); i++) {
@@ -144,7 +146,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
             bytes += Math.max(LEAST_BYTES, frames.length(i));
         }
         session.send(frames.count(), bytes, frameBytes);
-        requireRoom(session, frames.count(), bytes);
+        requireRoom(session, frames, kinds, bytes);
         effort.sent(frameBytes);
         FrameSet taken = new FrameSet();
         offered = appended + frames.count();
@@ -173,7 +175,8 @@ final class PutHandler implements StreamObserver<PutFrames> {
      * A client must not take the room that others need, nor the other site's storage what the node itself needs to go
      * on. How much there is exactly is not told: it would say whether a frame was new.
      */
-    private void requireRoom(Sessions.Session session, int frames, long bytes)
+    private void requireRoom(
+            Sessions.Session session, PutFrames frames, List<FrameKind> kinds, long bytes)
             throws StoreException.Full {
         ChunkStore.Usage usage = store.usage();
 
@@ -187,7 +190,8 @@ final class PutHandler implements StreamObserver<PutFrames> {
         }
         Optional<String> why =
                 session.noRoom()
-                        .or(() -> noRoom(session, usage, frames, usage.freeBytes() - bytes));
+                        .or(() -> noRoom(session, usage, frames.count(), usage.freeBytes() - bytes))
+                        .or(() -> noRoomForManifests(session, usage, frames, kinds));
         if (why.isPresent()) {
             session.noRoom(why.get());
             throw new StoreException.Full(why.get() + "; see: holdfast status");
@@ -216,9 +220,26 @@ final class PutHandler implements StreamObserver<PutFrames> {
         return Optional.empty();
     }
 
-    /** Before the first of them is appended. No honest agent fails here, so one that does loses its job. */
-    private void requireFrames(Sessions.Session session, PutFrames frames)
+    private Optional<String> noRoomForManifests(
+            Sessions.Session session,
+            ChunkStore.Usage usage,
+            PutFrames frames,
+            List<FrameKind> kinds) {
+        long most = sessions.shares.mostManifestBytes(store.hasBucket() ? usage.diskBytes() : 0);
+        for (int i = 0; i < frames.count(); i++) {
+            if (!session.share.fitsManifests(kinds.get(i), frames.length(i), most)) {
+                return Optional.of(
+                        "No space left for this client's lists of files: those of two weeks may take an eighth of the disk of a node that has a bucket,"
+                                + " at either site. If it really has so many folders, enlarge that disk");
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Before the first of them is appended. No honest agent fails here, so one that does loses its job. @return their kinds */
+    private List<FrameKind> requireFrames(Sessions.Session session, PutFrames frames)
             throws StoreException.Corrupt {
+        List<FrameKind> kinds = new ArrayList<>(frames.count());
         for (int i = 0; i < frames.count(); i++) {
             FrameKind kind;
             try {
@@ -232,7 +253,9 @@ final class PutHandler implements StreamObserver<PutFrames> {
                 bar(session, what);
                 throw Errors.refused(what, "Send a PIECE by CommitPiece");
             }
+            kinds.add(kind);
         }
+        return kinds;
     }
 
     private void bar(Sessions.Session session, String what) {

@@ -55,7 +55,7 @@ final class Sessions {
         final AnswerTimes times;
 
         private final Spent spent;
-        private final Share share;
+        final Share share;
         private final Duration lock;
         private final AtomicInteger uses = new AtomicInteger();
         private final long since;

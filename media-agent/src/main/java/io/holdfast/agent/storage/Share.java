@@ -1,12 +1,14 @@
 package io.holdfast.agent.storage;
 
 import com.google.common.math.LongMath;
+import com.google.common.primitives.Longs;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.Payer;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.LongStream;
 
 /**
  * What one sender has sent to a store, and how much room it must leave to others for that. A day's bound alone would not do:
@@ -22,9 +24,18 @@ public final class Share implements Payer {
     private static final int WEEK = DAYS / 2;
     private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
     private static final long MOST_MARGIN_BYTES = 2L << 30;
+    private static final int BLOCK_BYTES = 4096;
+
+    /** About what a pack and its indexes add to a frame. */
+    private static final int RECORD_BYTES = 150;
 
     /** Bytes of today, and of each day before. */
     private final long[] days = new long[1 + DAYS];
+
+    /** What the NODE frames of those days take of a disk from which the chunks between them have left. */
+    private final long[] manifests = new long[1 + DAYS];
+
+    private boolean afterChunk = true;
 
     /** Since this process began. */
     private long frames;
@@ -43,13 +54,16 @@ public final class Share implements Payer {
     Share(long now, long[] saved) {
         this(Math.min(now, saved[0]));
         System.arraycopy(saved, 1, days, 0, days.length);
+        if (saved.length > 1 + days.length) { // an older program has not counted them
+            System.arraycopy(saved, 1 + days.length, manifests, 0, manifests.length);
+        }
         bytes = sum(0, days.length);
         at(now);
     }
 
-    /** When today began, and the bytes of each day. */
+    /** When today began, the bytes of each day, and those of its manifests. */
     synchronized long[] saved() {
-        return LongStream.concat(LongStream.of(day), Arrays.stream(days)).toArray();
+        return Longs.concat(new long[] {day}, days, manifests);
     }
 
     /** Begins another day, when one has passed. */
@@ -57,8 +71,10 @@ public final class Share implements Payer {
         long passed = (now - day) / DAY_NANOS;
         if (passed > 0) {
             int gone = (int) Math.min(passed, days.length);
-            System.arraycopy(days, 0, days, gone, days.length - gone);
-            Arrays.fill(days, 0, gone, 0);
+            for (long[] counts : List.of(days, manifests)) {
+                System.arraycopy(counts, 0, counts, gone, counts.length - gone);
+                Arrays.fill(counts, 0, gone, 0);
+            }
             day += passed * DAY_NANOS;
             dayFrames = 0;
         }
@@ -75,6 +91,23 @@ public final class Share implements Payer {
         bytes += moreBytes;
         dayFrames += more;
         days[0] += moreBytes;
+    }
+
+    /**
+     * Counts a frame for the manifests. A node between chunks keeps a whole block of the disk.
+     *
+     * @return false for a node with which they would take more than {@code most} bytes; it is not counted
+     */
+    synchronized boolean fitsManifests(FrameKind kind, int frameBytes, long most) {
+        if (kind == FrameKind.NODE) {
+            int takes = frameBytes + (afterChunk ? BLOCK_BYTES : RECORD_BYTES);
+            if (Arrays.stream(manifests).sum() + takes > most) {
+                return false;
+            }
+            manifests[0] += takes;
+        }
+        afterChunk = kind != FrameKind.NODE;
+        return true;
     }
 
     /** Bytes of the newest days, today among them. */

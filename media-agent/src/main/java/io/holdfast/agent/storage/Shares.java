@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,7 @@ public final class Shares {
     private volatile Supplier<Predicate<String>> revoked = () -> _ -> false;
     private volatile Map<String, Long> usual = Map.of();
     private volatile long usualDay;
+    private volatile long peerBucketDisk;
     private volatile boolean isStale;
     private volatile List<Sender> most = List.of();
     private volatile @Nullable Refusal refusal;
@@ -73,6 +75,25 @@ public final class Shares {
         share.at(now);
         share.beside(usualDayWithout(client));
         return share;
+    }
+
+    /** Says how many bytes the disk before the other site's bucket has; 0 where there is none. */
+    public void peerHasBucket(long diskBytes) {
+        peerBucketDisk = diskBytes;
+    }
+
+    /**
+     * What one client's manifests of two weeks may take: an eighth of the smallest disk that has a bucket behind it. Such a disk is small, and keeps
+     * whatever a client calls a manifest.
+     *
+     * @param ownBucketDisk bytes of this store's disk if it has a bucket, else 0
+     */
+    public long mostManifestBytes(long ownBucketDisk) {
+        return LongStream.of(ownBucketDisk, peerBucketDisk)
+                .filter(disk -> disk > 0)
+                .map(disk -> disk / 8)
+                .min()
+                .orElse(Long.MAX_VALUE);
     }
 
     /** Bytes that all clients send on a usual day, as of the last look; 0 during a store's first week. */

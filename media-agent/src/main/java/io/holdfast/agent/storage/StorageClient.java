@@ -385,6 +385,7 @@ public final class StorageClient implements Storage {
                     reply.hasSpareFrames() ? reply.getSpareFrames() : Long.MAX_VALUE,
                     reply.getUsualDayBytes(),
                     reply.getSentLatelyMap(),
+                    reply.getBucketDiskBytes(),
                     new LogPosition(reply.getEndPack(), reply.getEndOffset()));
         } catch (FormatException e) {
             throw new RemoteException.Unknown("The storage's answer is malformed", e);

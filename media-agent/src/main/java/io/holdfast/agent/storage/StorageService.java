@@ -496,6 +496,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                                 .setPacks(usage.packs())
                                 .setFreeBytes(usage.freeBytes())
                                 .setDiskBytes(usage.diskBytes())
+                                .setBucketDiskBytes(store.hasBucket() ? usage.diskBytes() : 0)
                                 .setRoomBytes(usage.roomBytes())
                                 .setUsualDayBytes(sessions.shares.usualDay())
                                 .setEndPack(end.pack())

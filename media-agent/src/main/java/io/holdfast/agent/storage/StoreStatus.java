@@ -18,6 +18,7 @@ import java.util.UUID;
  * @param spareFrames the same of its index
  * @param usualDayBytes what its clients send on a usual day; 0 where that is not known
  * @param sentLately bytes within two days, by client id, of the few that have sent it most
+ * @param bucketDiskBytes the smallest disk that has a bucket behind it; 0 where there is none
  * @param end of the durable log
  */
 public record StoreStatus(
@@ -32,4 +33,5 @@ public record StoreStatus(
         long spareFrames,
         long usualDayBytes,
         Map<String, Long> sentLately,
+        long bucketDiskBytes,
         LogPosition end) {}

@@ -12,6 +12,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** A store that fails when told to. */
 final class FaultyStore implements ChunkStore {
+    volatile boolean hasBucket;
+
     interface Fault {
         void strike() throws IOException;
     }
@@ -108,6 +110,11 @@ final class FaultyStore implements ChunkStore {
     @Override
     public List<Tailed> tail(LogPosition from, int maxFrames) throws IOException {
         return inner.tail(from, maxFrames);
+    }
+
+    @Override
+    public boolean hasBucket() {
+        return hasBucket;
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.holdfast.agent.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.FrameKind;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
@@ -118,5 +119,17 @@ class SharesTest {
                         new Shares.Sender("evil", 500 * GB, 500 * GB),
                         new Shares.Sender("big4", 1_004 * GB, 0),
                         new Shares.Sender("big3", 1_003 * GB, 0));
+    }
+
+    @Test
+    void manifestsCountOverARestartAndForTwoWeeks() {
+        Share before = new Share(0);
+        assertThat(before.fitsManifests(FrameKind.NODE, 90_000, 100_000)).isTrue();
+
+        Share after = new Share(Duration.ofDays(14).toNanos(), before.saved());
+        assertThat(after.fitsManifests(FrameKind.NODE, 10_000, 100_000)).isFalse();
+        assertThat(after.fitsManifests(FrameKind.DATA, 10_000, 100_000)).isTrue();
+        after.at(Duration.ofDays(15).toNanos());
+        assertThat(after.fitsManifests(FrameKind.NODE, 90_000, 100_000)).isTrue();
     }
 }

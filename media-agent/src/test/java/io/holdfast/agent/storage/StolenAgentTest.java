@@ -649,6 +649,25 @@ class StolenAgentTest extends StorageContract {
         putAll(evil, open(backupTicket(2, "evil"), new UUID(8, 2)), guess);
     }
 
+    @Test
+    void itsManifestsTakeAnEighthOfADiskThatHasABucket() throws Exception {
+        store.hasBucket = true;
+        store.freeBytes = 1_000_000;
+        List<byte[]> frames = new ArrayList<>();
+        for (int i = 0; i < 30; i++) {
+            frames.add(TestFrames.data(i, 100));
+            frames.add(TestFrames.piece(i, 1, 100).node());
+        }
+        StorageClient evil = evil();
+        putAll(evil, open(backupTicket(1, "evil")), frames.subList(0, 50));
+
+        StorageSession next = open(backupTicket(2, "evil"), new UUID(8, 2));
+        assertThat(refused(() -> putAll(evil, next, frames.subList(50, 60)), ErrorDetail.Code.FULL))
+                .hasMessageContaining("lists of files");
+        StorageClient victim = agent();
+        putAll(victim, backup(victim), frames.subList(50, 60));
+    }
+
     /** Whatever it has stored, it is a day until the first of it can be deleted. */
     @Test
     void itLeavesOthersAsMuchOfTheDiskAsItTakes() throws Exception {

@@ -21,7 +21,7 @@ import java.util.function.LongSupplier;
  * <p>A pool at the active site gets only what its fullest member can spare. A client there may send one member's chunks to
  * another; they come here, and would go back to their owner at nobody's cost, into the room that is kept for the other clients.
  *
- * <p>No agent is refused for the peer's sake: it would learn what others store, and could have them refused.
+ * <p>No agent is refused for the peer's free room: it would learn what others store, and could have them refused.
  *
  * <p>Only the shipper's thread comes here, but for {@link #complaint}, {@link #keepsFor} and {@link #sparesWhile}.
  */
@@ -86,6 +86,7 @@ final class PeerRoom {
         diskBytes = peer.diskBytes();
         usualThere = peer.usualDayBytes();
         sentThere = peer.sentLately();
+        clients.peerHasBucket(peer.bucketDiskBytes());
     }
 
     /** Counts a frame that is about to be sent for a client or the {@link #LOG}; false when it must wait. */

@@ -2,9 +2,11 @@ package io.holdfast.replication.ship;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.agent.storage.Shares;
 import io.holdfast.agent.storage.StoreStatus;
 import io.holdfast.chunk.LogPosition;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -18,6 +20,7 @@ class PeerRoomTest {
     private final PeerRoom room = new PeerRoom(Duration.ofSeconds(10), () -> nanos);
     private long free = 800;
     private long usualThere;
+    private long bucketDisk;
     private Map<String, Long> sentThere = Map.of();
 
     /** @return how many of so many units the peer is sent today */
@@ -37,6 +40,7 @@ class PeerRoomTest {
                         all,
                         usualThere * UNIT,
                         sentThere,
+                        bucketDisk,
                         LogPosition.START));
         if (sender.equals(PeerRoom.LOG)) {
             var _ = room.isShortOf((long) units * UNIT);
@@ -93,5 +97,18 @@ class PeerRoomTest {
             room.level();
             assertThat(aDay(PeerRoom.LOG, 10)).isEqualTo(10);
         }
+    }
+
+    @Test
+    void theSmallerDiskBeforeABucketBoundsManifestsAtBothSites() {
+        Shares clients = new Shares(() -> nanos, Instant.EPOCH);
+        room.keepsFor(clients);
+        assertThat(clients.mostManifestBytes(0)).isEqualTo(Long.MAX_VALUE);
+
+        bucketDisk = DISK;
+        aDay(PeerRoom.LOG, 1);
+
+        assertThat(clients.mostManifestBytes(0)).isEqualTo(DISK / 8);
+        assertThat(clients.mostManifestBytes(DISK / 2)).isEqualTo(DISK / 16);
     }
 }
