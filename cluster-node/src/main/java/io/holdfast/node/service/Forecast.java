@@ -150,7 +150,7 @@ final class Forecast {
                 : Optional.of(
                         "Locked and without a quota: "
                                 + Harm.some(names)
-                                + ". A thief of one can fill the store for the lock's time, so that the others' backups fail. Set --quota SIZE.");
+                                + ". A thief of one can take half of a disk's free room for the lock's time, and of a bucket as much as he likes. Set --quota SIZE.");
     }
 
     private static boolean isUnbounded(RecordView record, RecordView.Client client) {

@@ -206,6 +206,14 @@ final class PutHandler implements StreamObserver<PutFrames> {
                     "No space left for this client on the storage's disk: the rest is kept for"
                             + " other clients, replication and the cluster's own record");
         }
+        if (!store.hasBucket() && left < session.leavesUnbounded(usage)) {
+            sessions.shares.refused(usage.freeBytes());
+            return Optional.of(
+                    "No space left for this client: under a lock and without a quota it gets half of the free room. If it is meant to send so much:"
+                            + " holdfast client set "
+                            + session.ticket.getFields().getClientName()
+                            + " --quota SIZE");
+        }
         if (usage.freeFrames() < frames) {
             return Optional.of(
                     "No room left for clients: the storage's index takes the memory that the server"

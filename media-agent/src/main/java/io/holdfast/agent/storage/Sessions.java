@@ -130,6 +130,13 @@ final class Sessions {
             return share.leavesBytes(usage, lock, spent.margin);
         }
 
+        /** The same for having a lock and no quota; else 0. */
+        long leavesUnbounded(ChunkStore.Usage usage) {
+            return ticket.getNoQuota() && !lock.isZero()
+                    ? share.leavesUnbounded(usage, spent.margin)
+                    : 0;
+        }
+
         /** Chunks that the client must leave room for in the store's index. */
         long leavesFrames(ChunkStore.Usage usage) {
             return share.leavesFrames(usage, spent.margin);

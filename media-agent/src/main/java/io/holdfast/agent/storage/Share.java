@@ -156,21 +156,33 @@ public final class Share implements Payer {
     }
 
     private synchronized long leavesBytes(long disk, Duration lock) {
-        long beyond = 0;
-        if (days[0] > othersDay) {
-            for (long sent : days) {
-                beyond += Math.max(0, sent - othersDay);
-            }
-        }
         return Math.max(
-                Math.min(beyond, keptFor(othersDay, disk, lock)),
+                Math.min(unusual(), keptFor(othersDay, disk, lock)),
                 Math.max(Math.min(days[0], disk / 10), Math.min(bytes, disk / 50)));
+    }
+
+    private synchronized long unusual() {
+        return days[0] > othersDay
+                ? Arrays.stream(days).map(sent -> Math.max(0, sent - othersDay)).sum()
+                : 0;
+    }
+
+    /**
+     * Free bytes that a client must leave whose flood nobody could delete, and nobody has bounded: all that it has sent beyond the others' usual
+     * days. So it gets half of what was free, also in a store that knows nothing usual yet.
+     */
+    long leavesUnbounded(ChunkStore.Usage usage, double margin) {
+        return Math.min(unusual(), usage.diskBytes() / 2) + marginBytes(usage, margin);
+    }
+
+    private static long marginBytes(ChunkStore.Usage usage, double margin) {
+        return (long) (margin * Math.min(usage.diskBytes() / 100, MOST_MARGIN_BYTES));
     }
 
     /** Free bytes that a client must leave on a disk with a backup under this lock, and a margin of 0 to 1 hundredth more. */
     long leavesBytes(ChunkStore.Usage usage, Duration lock, double margin) {
         return Math.max(usage.reservedBytes(), leavesBytes(usage.diskBytes(), lock))
-                + (long) (margin * Math.min(usage.diskBytes() / 100, MOST_MARGIN_BYTES));
+                + marginBytes(usage, margin);
     }
 
     /** Chunks that it must leave room for in a store's index. */

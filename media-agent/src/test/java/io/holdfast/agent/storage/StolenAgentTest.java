@@ -43,6 +43,7 @@ import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -62,6 +63,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -666,6 +668,27 @@ class StolenAgentTest extends StorageContract {
                 .hasMessageContaining("lists of files");
         StorageClient victim = agent();
         putAll(victim, backup(victim), frames.subList(50, 60));
+    }
+
+    @Test
+    void underALockItTakesHalfOfTheFreeRoomUnlessItHasAQuota() throws Exception {
+        IntFunction<TicketBody.Builder> locked =
+                job -> {
+                    TicketBody.Builder ticket = backupTicket(job, "evil");
+                    ticket.getFieldsBuilder().putOptional(PolicyResource.LOCK, "P30D");
+                    return ticket;
+                };
+        StorageClient evil = evil();
+        StorageSession session = open(locked.apply(1).setNoQuota(true));
+        store.freeBytes = 800_000;
+        putAll(evil, session, List.of(TestFrames.data(1, 380_000)));
+        store.freeBytes = 420_000;
+        List<byte[]> more = List.of(TestFrames.data(2, 30_000));
+
+        assertThat(refused(() -> putAll(evil, session, more), ErrorDetail.Code.FULL))
+                .hasMessageContaining("--quota");
+        putAll(evil, open(locked.apply(2), new UUID(8, 2)), more);
+        putAll(evil, open(backupTicket(3, "evil").setNoQuota(true), new UUID(8, 3)), more);
     }
 
     /** Whatever it has stored, it is a day until the first of it can be deleted. */
