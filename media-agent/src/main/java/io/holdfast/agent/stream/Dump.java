@@ -96,9 +96,14 @@ public final class Dump {
 
     /** Stores what a program writes. @throws IOException unless it ends with exit code 0 */
     public long add(String name, Program program) throws IOException {
-        try (InputStream written = program.output(monitor(), InputStream.nullInputStream())) {
+        try (InputStream written = open(program)) {
             return add(name, written);
         }
+    }
+
+    /** What a program writes, for who reads it on its way into {@link #add}. Closing it ends the program. */
+    public InputStream open(Program program) throws IOException {
+        return program.output(monitor(), InputStream.nullInputStream());
     }
 
     /**
