@@ -5,6 +5,7 @@ import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.standard.AlertResource.Severity;
 import java.util.Comparator;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** One line of a message. Its words may be a thief's: they are one short line, without tags and URLs. */
@@ -61,6 +62,20 @@ record Notice(String kind, String subject, String what, String next) {
     private static final Set<String> OWN =
             Set.of(NO_LEADER, ALARM, "audit-not-kept", "console", "index", "not-pushed", "stuck");
 
+    /** Their rules end in words that a client may have chosen, behind the first {@link #QUOTE}. */
+    private static final Set<String> QUOTING =
+            Set.of(
+                    ALARM,
+                    "certificate",
+                    "failed-backup",
+                    "group-incomplete",
+                    "not-pushed",
+                    "row-set-aside",
+                    "warned-backup");
+
+    /** An alarm has its kind behind the first colon. */
+    private static final Pattern QUOTE = Pattern.compile("^((?:ALARM .*?: )?.*?)(?:: |, \")");
+
     private static final int MOST_CHARS = 500;
     private static final Pattern LINK = Pattern.compile("(?i):(?=//)|(?<=\\bwww)\\.");
 
@@ -83,6 +98,14 @@ record Notice(String kind, String subject, String what, String next) {
     static String harmless(String text) {
         String line = LINK.matcher(text).replaceAll("[$0]").replace('<', '‹').replace('>', '›');
         return OneLine.of(line, MOST_CHARS);
+    }
+
+    /** Without a word that a client has chosen: a mail filter drops a whole message for one. */
+    Notice unquoted() {
+        Matcher ours = QUOTE.matcher(what);
+        return QUOTING.contains(kind) && ours.find()
+                ? new Notice(kind, subject, ours.group(1), next)
+                : this;
     }
 
     /** What makes it the same as another. Not its words: a client could change them at will. */

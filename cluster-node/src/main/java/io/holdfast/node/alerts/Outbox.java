@@ -103,7 +103,9 @@ final class Outbox {
                             situation.cluster(),
                             situation.self,
                             alert.name(),
-                            news,
+                            mayQuote(news, over)
+                                    ? news
+                                    : news.stream().map(Notice::unquoted).toList(),
                             over,
                             told.size() - ended.size(),
                             situation.leads());
@@ -114,6 +116,15 @@ final class Outbox {
                 pacing.failed(now);
             }
         }
+    }
+
+    /** A client's words go only into a message that tells of nothing but its own backup, and not after a refusal. */
+    private boolean mayQuote(List<Notice> news, List<Notice> over) {
+        return failure.isEmpty()
+                && over.isEmpty()
+                && news.size() == 1
+                && news.getFirst().isOfClient()
+                && !news.getFirst().kind().equals(Notice.ALARM);
     }
 
     private void check(Resource alert) {

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Who is told what and when, with the real record and a clock that is turned by hand. */
 class TellerTest {
+    private static final String SPAM = "XJS*C4JDBQADN1";
     private static final Need DISK = need("disk", "node d1");
     private static final Need FAILED = need("failed-backup", "client crit");
 
@@ -66,7 +67,7 @@ class TellerTest {
 
         @Override
         public Optional<String> send(Resource alert, Letter letter) throws IOException {
-            if (broken.contains(alert.name())) {
+            if (broken.contains(alert.name()) || letter.json().print().contains(SPAM)) {
                 attempts++;
                 throw new IOException("it is down");
             }
@@ -129,6 +130,54 @@ class TellerTest {
         ClusterState rested = cluster.state();
         assertThat(during(60)).isEmpty();
         assertThat(cluster.state()).isSameAs(rested);
+    }
+
+    private static Need failed(String client, String said) {
+        return new Need(
+                "failed-backup",
+                "client " + client,
+                "Client "
+                        + client
+                        + " has no good backup: the one of today FAILED, \""
+                        + said
+                        + "\"",
+                "holdfast jobs 1");
+    }
+
+    /** A filter may also drop a message without saying so. */
+    @Test
+    void aThiefsWordsStandInNoMessageAboutOthersOrOfHisAlarm() {
+        Need alarm =
+                Needs.of(
+                                List.of(
+                                        new Needs.Fact.Alarm(
+                                                "client evil",
+                                                false,
+                                                "ticket",
+                                                1,
+                                                0,
+                                                SPAM + ": " + SPAM)),
+                                0)
+                        .getFirst();
+
+        assertThat(during(5, alarm)).hasSize(1);
+        assertThat(sent.getLast().text()).contains("ALARM client evil: ticket, 1 time");
+        assertThat(during(5, alarm, failed("evil", SPAM), DISK)).hasSize(1);
+        assertThat(sent.getLast().text())
+                .contains(
+                        "Client evil has no good backup. Next: holdfast jobs 1",
+                        "node d1 has disk");
+        assertThat(attempts).isZero();
+    }
+
+    @Test
+    void aMessageOfOneBackupSaysWhyUnlessItIsRefused() {
+        Need honest = failed("crit", "no such folder");
+        during(5, honest);
+        assertThat(sent.getLast().text()).contains("no such folder");
+
+        assertThat(during(5, honest, failed("evil", SPAM)))
+                .containsExactly("CRITICAL failed-backup: client evil");
     }
 
     @Test
