@@ -532,13 +532,16 @@ final class FolderCollector {
                 continue;
             }
             GcPlan.Fate fate = piece.part() ? GcPlan.Fate.NOBODYS : fates.of(piece.job(), at.id());
-            if (!fate.equals(GcPlan.Fate.NOBODYS)) {
+            boolean backup = !fate.equals(GcPlan.Fate.NOBODYS);
+            if (backup) {
                 parts.add(n, piece);
             }
             if (isLocked(piece, at.pack(), order.storeMicros())) {
                 fate = LOCKED;
             }
-            roots.add(new GcPlan.Root(piece.record().piece(), n, fate.stays(), fate.reason()));
+            roots.add(
+                    new GcPlan.Root(
+                            piece.record().piece(), n, fate.stays(), fate.reason(), backup));
         }
         parts.parts()
                 .forEach(part -> {
@@ -550,7 +553,8 @@ final class FolderCollector {
                                     !over,
                                     over
                                             ? "an interrupted backup's, and another has followed"
-                                            : "what an interrupted backup had sent"));
+                                            : "what an interrupted backup had sent",
+                                    false));
                 });
         Map<Integer, int[]> known = new HashMap<>();
         int[] room = {MAX_REMEMBERED};

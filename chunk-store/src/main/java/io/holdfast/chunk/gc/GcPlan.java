@@ -64,7 +64,7 @@ public record GcPlan(
      * @param piece its identity
      * @param stays whether it holds what it refers to
      * @param reason why
-     * @param bytes of all that it refers to
+     * @param bytes of all that it refers to; its own bytes alone where it is no backup
      * @param ownBytes of what no piece listed before it refers to; pieces that stay come first, oldest first
      */
     public record PieceLine(UUID piece, boolean stays, String reason, long bytes, long ownBytes) {}
@@ -103,8 +103,9 @@ public record GcPlan(
      * @param frame number of its PIECE frame
      * @param stays whether it is a root
      * @param reason why
+     * @param backup false for a part, and for what its job has not reported. A client chooses how many of these there are, so they get no walk of their own
      */
-    public record Root(UUID piece, int frame, boolean stays, String reason) {}
+    public record Root(UUID piece, int frame, boolean stays, String reason, boolean backup) {}
 
     /**
      * The plan for a store.
@@ -143,7 +144,7 @@ public record GcPlan(
         BitSet needed = new BitSet();
         for (Root root : sorted) {
             fates.requireWanted();
-            BitSet reached = new BitSet();
+            BitSet reached = root.backup() ? new BitSet() : (BitSet) before.clone();
             Reach.from(only(root.frame()), graph, reached);
             BitSet own = (BitSet) reached.clone();
             own.andNot(before);
@@ -157,7 +158,7 @@ public record GcPlan(
                             root.piece(),
                             root.stays(),
                             root.reason(),
-                            totals.bytes(reached),
+                            totals.bytes(root.backup() ? reached : own),
                             totals.bytes(own)));
         }
         BitSet left = new BitSet();

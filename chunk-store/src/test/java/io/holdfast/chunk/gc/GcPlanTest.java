@@ -11,11 +11,13 @@ import io.holdfast.chunk.gc.GcPlan.Outcome;
 import io.holdfast.chunk.gc.GcPlan.Root;
 import io.holdfast.standard.Epoch;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class GcPlanTest {
@@ -42,9 +44,9 @@ class GcPlanTest {
             GcState state = GcState.fresh(GcState.Config.DEFAULT, ONE);
             List<Root> roots =
                     List.of(
-                            new Root(new UUID(2, 1), 37, true, "P30D"),
-                            new Root(new UUID(2, 2), 38, false, "expired"),
-                            new Root(new UUID(2, 3), 39, true, "legal hold"));
+                            new Root(new UUID(2, 1), 37, true, "P30D", true),
+                            new Root(new UUID(2, 2), 38, false, "expired", true),
+                            new Root(new UUID(2, 3), 39, true, "legal hold", true));
             GcPlan plan =
                     GcPlan.of(
                             roots,
@@ -85,7 +87,7 @@ class GcPlanTest {
                 };
         assertThatThrownBy(() ->
                         GcPlan.of(
-                                List.of(new Root(new UUID(2, 1), 0, true, "P30D")),
+                                List.of(new Root(new UUID(2, 1), 0, true, "P30D", true)),
                                 1,
                                 f -> 1,
                                 f -> new int[0],
@@ -100,6 +102,38 @@ class GcPlanTest {
     }
 
     @Test
+    void whatAJobHasNotReportedGetsNoWalkOfItsOwn() throws IOException {
+        List<Root> roots =
+                IntStream.rangeClosed(1, 20)
+                        .mapToObj(n -> new Root(new UUID(2, 1), n, n == 1, "so", n == 1))
+                        .toList();
+        List<Integer> read = new ArrayList<>();
+        Reach.Graph graph =
+                frame -> {
+                    read.add(frame);
+                    return frame == 0 ? new int[0] : new int[] {0};
+                };
+
+        GcPlan plan =
+                GcPlan.of(
+                        roots,
+                        21,
+                        f -> 1,
+                        graph,
+                        new BitSet(),
+                        new Fossils(),
+                        GcState.fresh(GcState.Config.DEFAULT, ONE),
+                        ORDER,
+                        CALM,
+                        (_, _) -> GcPlan.Fate.NOBODYS,
+                        _ -> {});
+
+        assertThat(read).containsOnlyOnce(0);
+        assertThat(plan.bytes(GcPlan.Outcome.STAYS)).isEqualTo(2);
+        assertThat(plan.bytes(GcPlan.Outcome.WAITS)).isEqualTo(19);
+    }
+
+    @Test
     void eachGroupSaysWhy() throws IOException {
         // 0,1 below piece 2, which stays; 3 below piece 4, which has expired; 5 of nobody; 6
         // pinned.
@@ -108,8 +142,8 @@ class GcPlanTest {
         fossils.pin(new UUID(1, 1), 6);
         List<Root> roots =
                 List.of(
-                        new Root(new UUID(2, 1), 2, true, "kept for P30D"),
-                        new Root(new UUID(2, 2), 4, false, "expired"));
+                        new Root(new UUID(2, 1), 2, true, "kept for P30D", true),
+                        new Root(new UUID(2, 2), 4, false, "expired", true));
         GcPlan plan =
                 GcPlan.of(
                         roots,

@@ -178,7 +178,12 @@ final class CatalogRebuild {
             passedOver++;
             return false;
         }
-        if (!pooled && !store.isWhole(found.header().root())) {
+        if (isGivenUp(found)) {
+            findings.say(
+                    named(found.row())
+                            + " was not proven whole: its client was revoked, and it is about to expire.",
+                    Map.of());
+        } else if (!pooled && !store.isWhole(found.header().root())) {
             whole &=
                     found.kind() == PieceRows.Kind.RECORDED
                             && (state.isForgotten(found.header().job()) || isRevoked(found.row()));
@@ -189,6 +194,13 @@ final class CatalogRebuild {
         pieces++;
         files += PieceRows.files(found.row().record());
         return true;
+    }
+
+    /** A thief chooses how long the proof of his backup takes, and nobody can restore meanwhile. */
+    private boolean isGivenUp(PieceRows.Found found) {
+        return found.kind() == PieceRows.Kind.RECORDED
+                && isRevoked(found.row())
+                && state.ending(found.row().piece()).isPresent();
     }
 
     private void add(CatalogDatabase catalog, CatalogRow row) throws IOException {

@@ -99,7 +99,41 @@ class CatalogRebuildTest {
     }
 
     @Test
-    void orItsJobIsForgotten() throws Exception {
+    void whatIsEndedOfARevokedClientIsNotWalked() throws Exception {
+        try (RealSites sites = new RealSites(temp)) {
+            Piece his = sites.completed(1);
+            keepsHollow(sites, his);
+            var ended =
+                    new Command.Expiring(
+                            his.row().piece(),
+                            his.row().header(),
+                            TestCluster.CRIT,
+                            Optional.empty(),
+                            "stolen");
+            sites.cluster
+                    .apply(sites.cluster.revocation(TestCluster.CRIT))
+                    .apply(
+                            new Command.EndLater(
+                                    List.of(ended),
+                                    Optional.empty(),
+                                    Long.MAX_VALUE,
+                                    "ada",
+                                    "stolen"));
+            Findings findings = FindingsTest.unheard();
+
+            try (StoreReader store = new StoreReader(sites.local.folder())) {
+                new CatalogRebuild(store, "l1", sites.cluster.state(), findings)
+                        .into(sites.local.catalog(), _ -> true, _ -> true);
+            }
+
+            assertThat(FindingsTest.text(findings))
+                    .contains("was not proven whole")
+                    .doesNotContain("lacks chunks");
+        }
+    }
+
+    @Test
+    void aHollowPieceKeepsARecordFromBeingMergedUntilItsJobIsForgotten() throws Exception {
         try (RealSites sites = new RealSites(temp)) {
             Piece piece = sites.ofNoJob(TestCluster.CRIT, 1);
             keepsHollow(sites, piece);

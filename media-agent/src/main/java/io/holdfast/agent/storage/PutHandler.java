@@ -138,7 +138,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
                     "Frame has sequence number " + frames.sequence + ", expected " + (appended + 1),
                     "Number the frames of a stream 1, 2, 3, ...");
         }
-        List<FrameKind> kinds = requireFrames(session, frames);
+        List<Frame.Header> headers = requireFrames(session, frames);
         long frameBytes = 0;
         long bytes = 0;
         for (int i = 0; i < frames.count(); i++) {
@@ -146,7 +146,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
             bytes += Math.max(LEAST_BYTES, frames.length(i));
         }
         session.send(frames.count(), bytes, frameBytes);
-        requireRoom(session, frames, kinds, bytes);
+        requireRoom(session, headers, bytes);
         effort.sent(frameBytes);
         FrameSet taken = new FrameSet();
         offered = appended + frames.count();
@@ -175,8 +175,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
      * A client must not take the room that others need, nor the other site's storage what the node itself needs to go
      * on. How much there is exactly is not told: it would say whether a frame was new.
      */
-    private void requireRoom(
-            Sessions.Session session, PutFrames frames, List<FrameKind> kinds, long bytes)
+    private void requireRoom(Sessions.Session session, List<Frame.Header> headers, long bytes)
             throws StoreException.Full {
         ChunkStore.Usage usage = store.usage();
 
@@ -190,8 +189,8 @@ final class PutHandler implements StreamObserver<PutFrames> {
         }
         Optional<String> why =
                 session.noRoom()
-                        .or(() -> noRoom(session, usage, frames.count(), usage.freeBytes() - bytes))
-                        .or(() -> noRoomForManifests(session, usage, frames, kinds));
+                        .or(() -> noRoom(session, usage, headers.size(), usage.freeBytes() - bytes))
+                        .or(() -> noRoomForManifests(session, usage, headers));
         if (why.isPresent()) {
             session.noRoom(why.get());
             throw new StoreException.Full(why.get() + "; see: holdfast status");
@@ -229,13 +228,14 @@ final class PutHandler implements StreamObserver<PutFrames> {
     }
 
     private Optional<String> noRoomForManifests(
-            Sessions.Session session,
-            ChunkStore.Usage usage,
-            PutFrames frames,
-            List<FrameKind> kinds) {
+            Sessions.Session session, ChunkStore.Usage usage, List<Frame.Header> headers) {
         long most = sessions.shares.mostManifestBytes(store.hasBucket() ? usage.diskBytes() : 0);
-        for (int i = 0; i < frames.count(); i++) {
-            if (!session.share.fitsManifests(kinds.get(i), frames.length(i), most)) {
+        for (Frame.Header frame : headers) {
+            if (!session.share.fitsWalks(frame, usage)) {
+                return Optional.of(
+                        "No room left for this client today: its lists of files name more chunks than the storage's whole index holds. Servers with more memory (-Xmx) have more room");
+            }
+            if (!session.share.fitsManifests(frame.kind(), frame.totalBytes(), most)) {
                 return Optional.of(
                         "No space left for this client's lists of files: those of two weeks may take an eighth of the disk of a node that has a bucket,"
                                 + " at either site. If it really has so many folders, enlarge that disk");
@@ -244,26 +244,24 @@ final class PutHandler implements StreamObserver<PutFrames> {
         return Optional.empty();
     }
 
-    /** Before the first of them is appended. No honest agent fails here, so one that does loses its job. @return their kinds */
-    private List<FrameKind> requireFrames(Sessions.Session session, PutFrames frames)
+    /** Before the first of them is appended. No honest agent fails here, so one that does loses its job. @return their headers */
+    private List<Frame.Header> requireFrames(Sessions.Session session, PutFrames frames)
             throws StoreException.Corrupt {
-        List<FrameKind> kinds = new ArrayList<>(frames.count());
+        List<Frame.Header> headers = new ArrayList<>(frames.count());
         for (int i = 0; i < frames.count(); i++) {
-            FrameKind kind;
             try {
-                kind = Frame.parse(frames.buffer, frames.offset(i), frames.length(i)).kind();
+                headers.add(Frame.parse(frames.buffer, frames.offset(i), frames.length(i)));
             } catch (StoreException.Corrupt e) {
                 bar(session, String.valueOf(e.getMessage()));
                 throw e;
             }
-            if (kind == FrameKind.PIECE) {
+            if (headers.getLast().kind() == FrameKind.PIECE) {
                 String what = "Frame " + (frames.sequence + i) + " is a PIECE";
                 bar(session, what);
                 throw Errors.refused(what, "Send a PIECE by CommitPiece");
             }
-            kinds.add(kind);
         }
-        return kinds;
+        return headers;
     }
 
     private void bar(Sessions.Session session, String what) {

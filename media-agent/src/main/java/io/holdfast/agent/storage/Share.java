@@ -3,6 +3,7 @@ package io.holdfast.agent.storage;
 import com.google.common.math.LongMath;
 import com.google.common.primitives.Longs;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.Payer;
 import java.time.Duration;
@@ -20,6 +21,9 @@ public final class Share implements Payer {
 
     /** For so long room is kept for the others: it takes nine days to delete a flood, and some to notice it. */
     static final int DAYS = 14;
+
+    /** Steps of a walk that everybody's manifests of a day may take. */
+    static final long FEW_STEPS = 1 << 20;
 
     private static final int WEEK = DAYS / 2;
     private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
@@ -43,6 +47,7 @@ public final class Share implements Payer {
     private long bytes;
     private long day;
     private long dayFrames;
+    private long daySteps;
     private long othersDay;
 
     /** Of a sender that has sent nothing. Times are nanoseconds of any one clock. */
@@ -77,6 +82,7 @@ public final class Share implements Payer {
             }
             day += passed * DAY_NANOS;
             dayFrames = 0;
+            daySteps = 0;
         }
     }
 
@@ -108,6 +114,26 @@ public final class Share implements Payer {
         }
         afterChunk = kind != FrameKind.NODE;
         return true;
+    }
+
+    /**
+     * Counts what a frame costs each proof, mark and recovery from now on, in steps as long as a look into the index. A node may name the same few chunks as
+     * thousands of others do, so the room that it takes does not bound that.
+     *
+     * @return false for a node with which today's steps would be more than the store's index has places; it is not counted
+     */
+    synchronized boolean fitsWalks(Frame.Header frame, ChunkStore.Usage usage) {
+        int steps =
+                frame.kind() == FrameKind.NODE
+                        ? 8 + frame.children().size() + frame.totalBytes() / 512
+                        : 0;
+        boolean fits =
+                daySteps + steps
+                        <= Math.max(
+                                FEW_STEPS,
+                                LongMath.saturatedAdd(usage.frames(), usage.freeFrames()));
+        daySteps += fits ? steps : 0;
+        return fits;
     }
 
     /** Bytes of the newest days, today among them. */

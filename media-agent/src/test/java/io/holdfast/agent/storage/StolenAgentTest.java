@@ -691,6 +691,27 @@ class StolenAgentTest extends StorageContract {
         putAll(evil, open(backupTicket(3, "evil").setNoQuota(true), new UUID(8, 3)), more);
     }
 
+    @Test
+    void itsNodesOfADayNameNoMoreChunksThanTheIndexHolds() throws Exception {
+        store.freeFrames = Share.FEW_STEPS;
+        List<ChunkId> few =
+                IntStream.range(0, 8192)
+                        .mapToObj(i -> TestFrames.id(TestFrames.data(i, 8)))
+                        .toList();
+        List<byte[]> wide;
+        try (Sealer sealer = new Sealer(TestFrames.KEYS)) {
+            wide = List.of(sealer.node(new byte[1], few).frame());
+        }
+        StorageClient evil = evil();
+        putAll(evil, open(backupTicket(1, "evil")), Collections.nCopies(120, wide.getFirst()));
+
+        StorageSession next = open(backupTicket(2, "evil"), new UUID(8, 2));
+        assertThat(refused(() -> putAll(evil, next, wide), ErrorDetail.Code.FULL))
+                .hasMessageContaining("name more chunks");
+        StorageClient victim = agent();
+        putAll(victim, backup(victim), wide);
+    }
+
     /** Whatever it has stored, it is a day until the first of it can be deleted. */
     @Test
     void itLeavesOthersAsMuchOfTheDiskAsItTakes() throws Exception {
