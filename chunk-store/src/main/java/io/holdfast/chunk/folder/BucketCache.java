@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
-import java.util.stream.LongStream;
 
 /**
  * Reads ranges of objects, and keeps the last 48 MiB in memory. One small frame costs one small request. Who reads
@@ -93,12 +92,6 @@ final class BucketCache {
             blocks.remove(blocks.keySet().iterator().next());
         }
         return wanted.subList(0, (int) (end - first));
-    }
-
-    /** Whether these bytes of an object are here, or on their way. */
-    synchronized boolean has(Held object, long offset, int length) {
-        return LongStream.range(offset / BLOCK_BYTES, Math.ceilDiv(offset + length, BLOCK_BYTES))
-                .allMatch(number -> has(object, number));
     }
 
     private boolean has(Held object, long number) {

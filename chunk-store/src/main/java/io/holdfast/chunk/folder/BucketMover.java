@@ -336,7 +336,7 @@ public final class BucketMover {
                 say.accept(
                         "A backup in pack "
                                 + pack
-                                + " gets its locks in the bucket late: its manifest has to be read from there");
+                                + " gets its locks in the bucket late: its manifest is very large, or has to be read from there");
             }
         }
         PackMap.Parsed before = withIndex(pack);

@@ -1,5 +1,6 @@
 package io.holdfast.chunk.folder;
 
+import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
@@ -160,23 +161,45 @@ final class BucketPackHome implements PackHome {
         }
     }
 
+    /**
+     * A client chooses in which order its nodes are read, and how large the maps of their packs are. So a node is first looked for without a map: its id
+     * tells its bytes from a hole.
+     */
     @Override
-    public void read(int pack, long offset, byte[] target, FrameKind kind) throws IOException {
-        if (kind == FrameKind.NODE && isFar(pack, offset, target.length)) {
-            PackMap map = maps.of(pack);
-            if (shelf.read(map, offset, target)) {
+    public void read(ChunkIndex.Located at, byte[] record, byte[] frame) throws IOException {
+        boolean isNode = at.kind() == FrameKind.NODE;
+        if (isNode) {
+            if (has(local::read, at, record, frame)
+                    || (shelf.has(at.pack()) && has(shelf::read, at, record, frame))) {
                 return;
             }
-            if (!cache.has(map.data, map.stored.squeezed(offset), target.length)) {
-                shelf.requested(map);
-            }
+            shelf.missed(maps.of(at.pack()));
         }
-        readAnywhere(pack, offset, target, kind != FrameKind.NODE);
+        readAnywhere(at.pack(), at.offset() - record.length, record, !isNode);
+        readAnywhere(at.pack(), at.offset(), frame, !isNode);
+    }
+
+    private interface Copy {
+        void read(int pack, long offset, byte[] target) throws IOException;
+    }
+
+    /** Reads a frame from a copy. @return whether it is whole there; why not, the way by the map tells */
+    private static boolean has(Copy copy, ChunkIndex.Located at, byte[] record, byte[] frame) {
+        try {
+            copy.read(at.pack(), at.offset() - record.length, record);
+            if (PackFormat.frameBytes(record, 0) != frame.length) {
+                return false;
+            }
+            copy.read(at.pack(), at.offset(), frame);
+            return Frame.id(frame).equals(at.id());
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     @Override
-    public boolean isFar(int pack, long offset, int length) throws IOException {
-        return !isHere(maps.of(pack), offset, length);
+    public boolean isFar(ChunkIndex.Located at) {
+        return !has(local::read, at, new byte[PackFormat.RECORD_BYTES], new byte[at.frameBytes()]);
     }
 
     private static boolean isHere(PackMap map, long offset, int length) {

@@ -450,8 +450,7 @@ public final class FolderChunkStore implements CollectedStore {
         byte[] record = new byte[PackFormat.RECORD_BYTES];
         byte[] frame = new byte[at.frameBytes()];
         try {
-            home.read(at.pack(), at.offset() - PackFormat.RECORD_BYTES, record, at.kind());
-            home.read(at.pack(), at.offset(), frame, at.kind());
+            home.read(at, record, frame);
         } catch (IOException e) {
             if (PackHome.isLost(e)) {
                 throw damaged(at, "the pack " + e.getMessage());

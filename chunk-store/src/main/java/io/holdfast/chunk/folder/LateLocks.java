@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The packs with a locked piece whose manifest has to be read from the bucket. Those walks go on between the mover's other work,
+ * The packs with a locked piece whose manifest is very large, or has to be read from the bucket. Those walks go on between the mover's other work,
  * oldest pack first, so no pack waits for them. The file {@value #FILE} lists the packs, a number a line; after a restart their
  * walks begin anew. For one thread.
  */

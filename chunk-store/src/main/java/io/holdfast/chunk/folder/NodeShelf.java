@@ -2,7 +2,6 @@ package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.folder.PackHome.Stretch;
-import io.holdfast.chunk.folder.PackMap.Held;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.FileStore;
@@ -15,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Bounds what a walk costs through manifests that only the bucket has. A client chooses the order of its nodes, and can make each
- * one miss the {@link BucketCache}. So once the nodes of a pack have taken as many requests as the pack has blocks, all of them are
+ * one miss the {@link BucketCache}. So once as many nodes of a pack were missed as the pack has blocks, all of them are
  * read in order into a sparse file without a name. In whatever order, a walk then reads each pack about twice.
  *
  * <p>The file takes half of the disk's free room at most, and goes when it is no longer used. Thread-safe; nobody waits here for
@@ -24,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class NodeShelf {
     private final Path folder;
     private final PackHome home;
-    private final Map<Held, Integer> requests = new HashMap<>();
+    private final Map<Integer, Integer> misses = new HashMap<>();
     private @Nullable Scratch scratch;
     private boolean used;
 
@@ -33,7 +32,7 @@ final class NodeShelf {
         final FileStore disk;
 
         /** Where each pack begins in the file, once all its nodes are there. */
-        final Map<Held, Long> starts = new HashMap<>();
+        final Map<Integer, Long> starts = new HashMap<>();
 
         long end;
         long takenBytes;
@@ -59,26 +58,26 @@ final class NodeShelf {
         this.home = home;
     }
 
-    /** Reads a NODE frame, or its record header. @return false when its pack is not here */
-    synchronized boolean read(PackMap map, long offset, byte[] target) {
+    /** Whether the nodes of a pack are here. */
+    synchronized boolean has(int pack) {
         used = true;
-        Scratch open = scratch;
-        Long start = open == null ? null : open.starts.get(map.data);
-        if (open == null || start == null) {
-            return false;
-        }
-        try {
-            open.file.seek(start + offset);
-            open.file.readFully(target);
-            return true;
-        } catch (IOException e) {
-            return false; // the bucket has it, and a bad copy must not pass for damage
-        }
+        return scratch != null && scratch.starts.containsKey(pack);
     }
 
-    /** Counts a request for a node, and fetches all nodes of its pack when that is due. */
-    void requested(PackMap map) {
-        if (isDue(map)) {
+    /** Reads a NODE frame, or its record header. @throws IOException also when its pack is not here */
+    synchronized void read(int pack, long offset, byte[] target) throws IOException {
+        Scratch open = scratch;
+        Long start = open == null ? null : open.starts.get(pack);
+        if (open == null || start == null) {
+            throw new IOException("Pack " + pack + " is not on the shelf");
+        }
+        open.file.seek(start + offset);
+        open.file.readFully(target);
+    }
+
+    /** Counts a node that the disk lacks, and fetches all nodes of its pack when that is due. */
+    void missed(PackMap map) {
+        if (map.isInBucket() && !has(map.pack) && isDue(map)) {
             try {
                 fetch(map);
             } catch (IOException e) {
@@ -90,7 +89,7 @@ final class NodeShelf {
     /** Due again after as many more: there may have been no room. */
     private synchronized boolean isDue(PackMap map) {
         long blocks = Math.ceilDiv(map.stored.bytes(), BucketCache.BLOCK_BYTES);
-        return requests.merge(map.data, 1, Integer::sum) % (blocks + 1) == 0;
+        return misses.merge(map.pack, 1, Integer::sum) % (blocks + 1) == 0;
     }
 
     private void fetch(PackMap map) throws IOException {
@@ -127,7 +126,7 @@ final class NodeShelf {
             }
         }
         synchronized (this) {
-            open.starts.put(map.data, start);
+            open.starts.put(map.pack, start);
         }
     }
 
@@ -142,7 +141,7 @@ final class NodeShelf {
     synchronized void clear() throws IOException {
         Scratch open = scratch;
         scratch = null;
-        requests.clear();
+        misses.clear();
         if (open != null) {
             open.file.close();
         }

@@ -1,6 +1,5 @@
 package io.holdfast.chunk.folder;
 
-import io.holdfast.chunk.FrameKind;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
@@ -62,13 +61,14 @@ interface PackHome extends Closeable {
      */
     void read(int pack, long offset, byte[] target) throws IOException;
 
-    /** The same of a frame or its record header. Nodes are read in an order that a client has chosen. */
-    default void read(int pack, long offset, byte[] target, FrameKind kind) throws IOException {
-        read(pack, offset, target);
+    /** The same of a frame, and of the record header before it. */
+    default void read(ChunkIndex.Located at, byte[] record, byte[] frame) throws IOException {
+        read(at.pack(), at.offset() - record.length, record);
+        read(at.pack(), at.offset(), frame);
     }
 
-    /** Whether a {@link #read} of these bytes asks a bucket. */
-    default boolean isFar(int pack, long offset, int length) throws IOException {
+    /** Whether the read of a frame may ask a bucket. */
+    default boolean isFar(ChunkIndex.Located at) {
         return false;
     }
 

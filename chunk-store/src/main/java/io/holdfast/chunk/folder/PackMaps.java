@@ -17,6 +17,10 @@ import java.util.function.BiConsumer;
 final class PackMaps {
     static final String SUFFIX = ".map";
     private static final int MAX_REMEMBERED = 128;
+
+    /** Of their files; they take twice that in memory. A client can make a map 800 kB long. */
+    private static final long MAX_REMEMBERED_BYTES = 8 << 20;
+
     private static final byte[] NO_INDEX = {};
 
     /** Changes a map, or what must change together with it. */
@@ -29,7 +33,7 @@ final class PackMaps {
         T run() throws IOException;
     }
 
-    private record Remembered(PackMap map, long fileMillis) {}
+    private record Remembered(PackMap map, long fileMillis, long fileBytes) {}
 
     private final Path packs;
     private final Disk disk;
@@ -54,9 +58,11 @@ final class PackMaps {
         long fileMillis = file(pack).toFile().lastModified();
         Remembered known = remembered.get(pack);
         if (known == null || known.fileMillis() != fileMillis) {
-            known = new Remembered(read(pack), fileMillis);
+            known = new Remembered(read(pack), fileMillis, file(pack).toFile().length());
             remembered.put(pack, known);
-            if (remembered.size() > MAX_REMEMBERED) {
+            while (remembered.size() > MAX_REMEMBERED
+                    || remembered.values().stream().mapToLong(Remembered::fileBytes).sum()
+                            > MAX_REMEMBERED_BYTES) {
                 remembered.remove(remembered.keySet().iterator().next());
             }
         }

@@ -22,12 +22,15 @@ import java.util.Map;
  * however a client has nested them.
  *
  * <p>Nodes that only the bucket has take a request each, and a thief chooses how many there are. So no walk reads more than
- * {@value #FAR_READS} of them at a time. For one thread.
+ * {@value #FAR_READS} of them at a time, nor more than {@value #STEPS} others. For one thread.
  */
 final class PieceLocks {
     private static final Duration LONGEST_STEP = Duration.ofDays(7);
     private static final int MAX_REMEMBERED = 4;
     private static final int FAR_READS = 32;
+
+    /** Of small nodes on the disk: some seconds. */
+    private static final int STEPS = 1 << 17;
 
     /** Is told of a pack that is needed until a time, in seconds since 1970. */
     interface Needed {
@@ -112,11 +115,11 @@ final class PieceLocks {
         boolean goOn(Needed needed) throws IOException {
             FrameSet known = walked.getOrDefault(until, new FrameSet());
             reach(root, known);
-            for (int far = 0; far < FAR_READS && !waiting.isEmpty(); ) {
+            for (int steps = 0; steps < STEPS && !waiting.isEmpty(); ) {
                 int number = waiting.next();
                 try {
                     ChunkIndex.Located at = index.get(number);
-                    far += home.isFar(at.pack(), at.offset(), at.frameBytes()) ? 1 : 0;
+                    steps += home.isFar(at) ? STEPS / FAR_READS : 1 + at.frameBytes() / 512;
                     byte[] node = reader.read(at.id());
                     Frame.parse(node, 0, node.length).children().forEach(id -> reach(id, known));
                 } catch (StoreException.Missing | StoreException.Corrupt e) {

@@ -90,7 +90,7 @@ public final class StoreReader implements Closeable {
             throw new StoreException.Missing("Chunk " + id + " is not in store " + folder);
         }
         byte[] frame = new byte[at.frameBytes()];
-        home.read(at.pack(), at.offset(), frame, at.kind());
+        home.read(at, new byte[PackFormat.RECORD_BYTES], frame);
         if (!Frame.id(frame).equals(id)) {
             throw new StoreException.Corrupt(
                     "Chunk " + id + " in " + home.packName(at.pack()) + " is damaged");

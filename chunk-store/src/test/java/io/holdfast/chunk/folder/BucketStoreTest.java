@@ -484,6 +484,24 @@ class BucketStoreTest {
         }
     }
 
+    /** A thief can make maps large, and lead a walk through more of them than are remembered. */
+    @Test
+    void aWalkThroughNodesOnTheDiskReadsNoMap() throws Exception {
+        put(first);
+        flush();
+        ChunkId root = PieceHeader.parse(first.getLast()).root();
+        try (var maps = Files.newDirectoryStream(folder.resolve(FolderPackHome.PACKS), "*.map")) {
+            for (Path map : maps) {
+                Files.setLastModifiedTime(
+                        Files.writeString(map, "unreadable"), FileTime.fromMillis(1000));
+            }
+        }
+
+        assertThat(Samples.id(store.read(root))).isEqualTo(root);
+        assertThatThrownBy(() -> store.read(Samples.id(first.getFirst())))
+                .hasMessageContaining("checksum");
+    }
+
     /** Each node takes a request. */
     @Test
     void aManifestThatHasLeftTheDiskHoldsUpNoPackAndIsLockedAllTheSame() throws Exception {
