@@ -101,10 +101,12 @@ public final class StoreReader implements Closeable {
     /**
      * Whether all below the root of a piece is here. Reads the nodes of its manifest that no piece before had,
      * and none of its data.
+     *
+     * @param beforeNode may throw, to end the proof
      */
-    public boolean isWhole(ChunkId root) throws IOException {
+    public boolean isWhole(ChunkId root, Runnable beforeNode) throws IOException {
         try {
-            return proof.missing(root, new Indexed()).isEmpty();
+            return proof.missing(root, new Indexed(beforeNode)).isEmpty();
         } catch (StoreException.Corrupt e) {
             return false;
         }
@@ -158,6 +160,12 @@ public final class StoreReader implements Closeable {
     }
 
     private final class Indexed implements ClosureProof.Held {
+        private final Runnable beforeNode;
+
+        Indexed(Runnable beforeNode) {
+            this.beforeNode = beforeNode;
+        }
+
         @Override
         public int number(ChunkId id) {
             return index.held(id);
@@ -175,6 +183,7 @@ public final class StoreReader implements Closeable {
 
         @Override
         public List<ChunkId> children(ChunkId node) throws IOException {
+            beforeNode.run();
             byte[] frame = read(node);
             return Frame.parse(frame, 0, frame.length).children();
         }

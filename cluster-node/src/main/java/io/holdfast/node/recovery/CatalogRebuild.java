@@ -19,13 +19,17 @@ import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.CancellationException;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -41,6 +45,9 @@ final class CatalogRebuild {
     private final String node;
     private final Findings findings;
     private final List<CatalogRow> batch = new ArrayList<>();
+    private final Map<UUID, Long> proofNanos = new HashMap<>();
+    private final Set<String> unproven = new TreeSet<>();
+    private long mostNanos = Long.MAX_VALUE;
     private long pieces;
     private long files;
     private long added;
@@ -60,6 +67,12 @@ final class CatalogRebuild {
         this.store = store;
         this.state = state;
         this.findings = findings;
+    }
+
+    /** Gives the proofs of each client so much time: a thief chooses how long his take. What is left gets its rows, and is named. */
+    CatalogRebuild provingEachClientFor(Duration most) {
+        mostNanos = most.toNanos();
+        return this;
     }
 
     /** The rows that belong into a node's database: all but those of catalogs that its site serves elsewhere. */
@@ -110,6 +123,14 @@ final class CatalogRebuild {
             }
         }
         write(catalog, batch);
+        if (!unproven.isEmpty()) {
+            String clients = String.join(", ", unproven);
+            findings.say(
+                    "Not all backups of these clients were proven whole, since that takes long: "
+                            + clients
+                            + ". Once the node runs: holdfast verify",
+                    Map.of("unproven", clients));
+        }
         rows.twins().ifPresent(said -> findings.say(said, Map.of("twins", said)));
         findings.say(
                 String.format(
@@ -183,7 +204,7 @@ final class CatalogRebuild {
                     named(found.row())
                             + " was not proven whole: its client was revoked, and it is about to expire.",
                     Map.of());
-        } else if (!pooled && !store.isWhole(found.header().root())) {
+        } else if (!pooled && lacksChunks(found)) {
             whole &=
                     found.kind() == PieceRows.Kind.RECORDED
                             && (state.isForgotten(found.header().job()) || isRevoked(found.row()));
@@ -201,6 +222,27 @@ final class CatalogRebuild {
         return found.kind() == PieceRows.Kind.RECORDED
                 && isRevoked(found.row())
                 && state.ending(found.row().piece()).isPresent();
+    }
+
+    /** False also when its client's time is over. */
+    private boolean lacksChunks(PieceRows.Found found) throws IOException {
+        CatalogRecord row = found.row().record();
+        long began = System.nanoTime() - proofNanos.getOrDefault(row.client(), 0L);
+        try {
+            return !store.isWhole(
+                    found.header().root(),
+                    () -> {
+                        if (System.nanoTime() - began >= mostNanos) {
+                            throw new CancellationException();
+                        }
+                    });
+        } catch (CancellationException e) {
+            unproven.add(row.clientName());
+            whole = false;
+            return false;
+        } finally {
+            proofNanos.put(row.client(), System.nanoTime() - began);
+        }
     }
 
     private void add(CatalogDatabase catalog, CatalogRow row) throws IOException {

@@ -70,6 +70,9 @@ import java.util.function.Function;
 
 /** Carries a {@link RecoveryPlan} out: looks, asks the person, and writes the folders of a node and an operator. Used once. */
 final class Recovery {
+    /** For the proofs of one client, where no merge depends on them. */
+    private static final Duration BRIEF = Duration.ofMinutes(2);
+
     private static final Duration LOOK = Duration.ofMillis(500);
     private static final int LOOKS = 60;
 
@@ -321,7 +324,11 @@ final class Recovery {
             // As a site that returns: what only its store has is merged, and its changes are
             // reported.
             Amendment amendment = amendment(left.get());
-            if (rebuild(config, left.get().materialize(), amendment::takes)) {
+            if (rebuild(
+                    config,
+                    left.get().materialize(),
+                    Duration.ofNanos(Long.MAX_VALUE),
+                    amendment::takes)) {
                 standsIn = amendment.tail();
                 RecoveredStart.keep(config.data(), standsIn);
             } else {
@@ -329,7 +336,7 @@ final class Recovery {
                         "The store is not whole, so the record in it is not merged: changes that only this site had are not reported.");
             }
         } else if (store.isPresent()) {
-            var _ = rebuild(config, state, found -> found.kind() != PieceRows.Kind.RUNNING);
+            var _ = rebuild(config, state, BRIEF, found -> found.kind() != PieceRows.Kind.RUNNING);
         }
         stand(config, "FENCED", standsIn, highest());
         findings.say(
@@ -425,7 +432,7 @@ final class Recovery {
         NewKeys made = newKeys(state);
         NodeConfig config = home.write(keys, made.enrolment(), state, settings());
         Amendment amendment = amendment(from.tail());
-        var _ = rebuild(config, state, amendment::takes);
+        var _ = rebuild(config, state, BRIEF, amendment::takes);
         amendment.apply(new Command.PutResource(made.listed(state, id()), Command.ANY_VERSION));
         amendment.apply(new Command.PutResource(made.revocation().toResource(id()), Command.NEW));
         Epoch promise =
@@ -481,7 +488,7 @@ final class Recovery {
         }
         NodeConfig config = home.write(keys, newKeys(state).enrolment(), state, settings());
         if (store.isPresent()) {
-            var _ = rebuild(config, state, found -> found.kind() != PieceRows.Kind.RUNNING);
+            var _ = rebuild(config, state, BRIEF, found -> found.kind() != PieceRows.Kind.RUNNING);
         }
         standBy(config, tail, highest());
         findings.say(
@@ -510,14 +517,20 @@ final class Recovery {
     }
 
     /** @return see {@link CatalogRebuild#hasAllAwaited} */
-    private boolean rebuild(NodeConfig config, ClusterState state, CatalogRebuild.Visitor visitor)
+    private boolean rebuild(
+            NodeConfig config,
+            ClusterState state,
+            Duration eachClient,
+            CatalogRebuild.Visitor visitor)
             throws IOException, ConfigException {
         Path folder = store.orElseThrow();
         findings.progress("Reading the indexes of " + folder);
         try (StoreReader reader = new StoreReader(folder);
                 CatalogDatabase catalog = CatalogDatabase.open(CatalogHome.database(config))) {
             new OwnStore(config).remember(FolderChunkStore.findIncarnation(folder).orElseThrow());
-            CatalogRebuild rebuild = new CatalogRebuild(reader, config.node(), state, findings);
+            CatalogRebuild rebuild =
+                    new CatalogRebuild(reader, config.node(), state, findings)
+                            .provingEachClientFor(eachClient);
             rebuild.into(catalog, CatalogRebuild.rowsOf(config, state), visitor);
             return rebuild.hasAllAwaited();
         }

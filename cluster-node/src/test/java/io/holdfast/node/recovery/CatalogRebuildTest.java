@@ -15,6 +15,7 @@ import io.holdfast.replication.state.Command;
 import io.holdfast.replication.state.Expiry;
 import io.holdfast.replication.state.JobState;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -173,6 +174,23 @@ class CatalogRebuildTest {
             assertThat(findings.isClean()).isTrue();
             assertThat(FindingsTest.text(findings))
                     .contains("piece " + first.row().piece() + " of client crit");
+        }
+    }
+
+    @Test
+    void aClientWhoseTimeIsOverGetsItsRowsAndIsNamed() throws Exception {
+        try (RealSites sites = new RealSites(temp)) {
+            sites.local.stores(sites.ofNoJob(TestCluster.CRIT, 1)).store().close();
+            Findings findings = FindingsTest.unheard();
+
+            try (StoreReader store = new StoreReader(sites.local.folder())) {
+                var rebuild = new CatalogRebuild(store, "l1", sites.cluster.state(), findings);
+                rebuild.provingEachClientFor(Duration.ZERO)
+                        .into(sites.local.catalog(), _ -> true, _ -> true);
+                assertThat(rebuild.hasAllAwaited()).isFalse();
+            }
+
+            assertThat(FindingsTest.text(findings)).contains("takes long: crit", "got 1 rows");
         }
     }
 }
