@@ -48,6 +48,9 @@ public record Source(String method, String what, List<Param> params) {
                     "exec",
                     "rman");
 
+    /** What a target says beside {@code trusted} to vouch for a dump whose client was revoked since. */
+    public static final String THOUGH_REVOKED = "though-revoked";
+
     /** The param of an input for each of several sources. */
     public static final String PARAM = "source";
 

@@ -355,8 +355,20 @@ class IdentifiersIT {
         assertThat(refused.exit()).as(refused.toString()).isEqualTo(1);
         assertThat(refused.toString())
                 .contains("another machine", "--target 'postgres://orders?trusted'");
+        Commands.Said beside =
+                cluster.holdfast.say(
+                        "restore",
+                        "crit:postgres://orders",
+                        "--target",
+                        "postgres://orders?trusted");
+        assertThat(beside.exit()).as(beside.toString()).isEqualTo(1);
+        assertThat(beside.toString()).contains("other databases (copy)", ",shared");
         cluster.says(
-                0, "restore", "crit:postgres://orders", "--target", "postgres://orders?trusted");
+                0,
+                "restore",
+                "crit:postgres://orders",
+                "--target",
+                "postgres://orders?trusted,shared");
         assertThat(pg("orders", "SELECT count(*) FROM t")).isEqualTo("10000");
 
         for (String output : new String[] {OUTPUT, OUTPUT_AT_DR}) {

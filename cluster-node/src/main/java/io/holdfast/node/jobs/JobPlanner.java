@@ -504,8 +504,11 @@ public final class JobPlanner {
                                         .revokedSince()
                                         .test(row.client(), row.backupTimeMicros()))
                         .setElsewhere(NamedSources.isFromElsewhere(row, job))
-                        .setTrusted(pair.output().has("trusted"))
+                        .addAllOwnSource(NamedSources.ownAtTarget(lookup, row, job))
                         .setDryRun(pair.output().params().contains(DRY_RUN));
+        restore.setTrusted(
+                pair.output().has("trusted")
+                        && (!restore.getRevoked() || pair.output().has(Source.THOUGH_REVOKED)));
         pair.output().param(FROM).ifPresent(restore::setFrom);
         pair.output().param(GRANT).ifPresent(grant -> restore.setGrant(grant(grant)));
         return JobOrder.newBuilder()

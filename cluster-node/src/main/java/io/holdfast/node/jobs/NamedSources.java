@@ -111,7 +111,44 @@ final class NamedSources {
         return !row.optional()
                         .getOrDefault("epoch", "")
                         .endsWith("." + restore.epoch().site().word())
-                || dumped.filter(input -> !server(input).equals(server(output))).isPresent();
+                || dumped.filter(input ->
+                                !server(input).equals(server(output))
+                                        || isOtherMethod(input, output))
+                        .isPresent();
+    }
+
+    /** MariaDB and MySQL read each other's dumps, and have servers of their own. */
+    private static boolean isOtherMethod(Identifier input, Identifier output) {
+        return Source.of(output)
+                .filter(to ->
+                        !to.isTree()
+                                && !to.method().equals(Source.of(input).orElseThrow().method()))
+                .isPresent();
+    }
+
+    /**
+     * The databases that a dump may have as neighbours: its own client's, on the server that gets it. The record says which
+     * these are, since a piece may be a thief's. None where another client restores it.
+     */
+    static List<String> ownAtTarget(RecordView lookup, CatalogRecord row, JobRecord restore) {
+        Identifier output = restore.job().pairs().getFirst().output();
+        Optional<Source> target = Source.of(output).filter(named -> !named.isTree());
+        if (target.isEmpty() || !restore.client().equals(row.client())) {
+            return List.of();
+        }
+        return lookup.client(row.client()).stream()
+                .flatMap(client -> client.view().sources().stream())
+                .filter(Source::isNamed)
+                .map(Source::parse)
+                .filter(source -> readsDumpsOf(target.get().method(), source.method()))
+                .filter(source ->
+                        server(source.identifier(output.endpoint(), "READ")).equals(server(output)))
+                .map(Source::what)
+                .toList();
+    }
+
+    private static boolean readsDumpsOf(String method, String other) {
+        return method.equals(other) || MYSQL.contains(method) && MYSQL.contains(other);
     }
 
     private static List<String> server(Identifier identifier) {
@@ -125,8 +162,7 @@ final class NamedSources {
         String path = path(row, from);
         Optional<String> source = sourceAt(row, path);
         String method = source.map(Source::parse).map(Source::method).orElse(Source.FILES);
-        if (!method.equals(target.method())
-                && !(MYSQL.contains(method) && MYSQL.contains(target.method()))) {
+        if (!readsDumpsOf(target.method(), method)) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "%s of piece %s cannot be restored to %s: it is no backup of that method"

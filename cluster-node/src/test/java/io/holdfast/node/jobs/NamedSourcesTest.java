@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.proto.v1.BackupOrder;
+import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.tls.Revocation;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.node.api.ApiException;
@@ -173,15 +174,29 @@ class NamedSourcesTest {
     }
 
     private boolean isElsewhere(CatalogRecord row, String target) {
-        JobRecord job = restore(row, target, "");
+        return order(row, restore(row, target, "")).getElsewhere();
+    }
+
+    private RestoreOrder order(CatalogRecord row, JobRecord job) {
         return JobPlanner.restoreOrder(
                         cluster.lookup(),
                         job,
                         row,
                         TestCluster.chunkId(1),
                         Wire.context(TestCluster.CLUSTER, job.epoch(), new UUID(5, 5)))
-                .getRestore()
-                .getElsewhere();
+                .getRestore();
+    }
+
+    @Test
+    void theRecordSaysWhichDatabasesOfAServerAreTheClientsOwn() {
+        CatalogRecord row = piece("postgres://orders");
+        piece("/etc", "postgres://sales", "postgres://old?server:far", "mariadb://shop");
+        JobRecord home = restore(row, "postgres://copy", "");
+
+        assertThat(order(row, home).getOwnSourceList()).containsExactly("sales");
+        assertThat(order(row, restore(row, "postgres://copy?server:far", "")).getOwnSourceList())
+                .containsExactly("old");
+        assertThat(order(row, restore(row, "/new", "")).getOwnSourceList()).isEmpty();
     }
 
     @Test
@@ -192,6 +207,8 @@ class NamedSourcesTest {
         assertThat(isElsewhere(far, "postgres://copy?server:far")).isFalse();
         assertThat(isElsewhere(far, "postgres://copy")).isTrue();
         assertThat(isElsewhere(local, "postgres://copy?IP:127.10.11.45")).isTrue();
+
+        assertThat(isElsewhere(piece("mariadb://shop"), "mysql://shop")).isTrue();
 
         cluster = cluster.failover(new Epoch(2, Site.DR));
         CatalogRecord ofStandIn = piece("postgres://orders");
@@ -229,5 +246,18 @@ class NamedSourcesTest {
         JobRecord honest = cluster.complete(first);
         assertThat(order(backup("mariadb://shop")).getBefore())
                 .isEqualTo(Wire.bytes(honest.pieceHeader().orElseThrow()));
+    }
+
+    @Test
+    void theWordOfAFailoverDoesNotVouchForARevokedClient() {
+        CatalogRecord row = piece("postgres://orders");
+        JobRecord usual = restore(row, "postgres://copy?trusted", "");
+        JobRecord knowing = restore(row, "postgres://other?trusted,though-revoked", "");
+        assertThat(order(row, usual).getTrusted()).isTrue();
+
+        cluster.apply(cluster.revocation(row.client()));
+
+        assertThat(order(row, usual).getTrusted()).isFalse();
+        assertThat(order(row, knowing).getTrusted()).isTrue();
     }
 }

@@ -122,10 +122,12 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
         return rows(monitor, database, query).stream().map(List::getFirst).toList();
     }
 
-    /** Whether a database has just that name. */
-    boolean has(JobMonitor monitor, String database) throws IOException {
+    /** All but its own. */
+    List<String> databases(JobMonitor monitor) throws IOException {
         return names(monitor, "", "SELECT HEX(schema_name) FROM information_schema.schemata")
-                .contains(database);
+                .stream()
+                .filter(name -> !OF_THE_SERVER.contains(name))
+                .toList();
     }
 
     private static String inGrant(String database) {

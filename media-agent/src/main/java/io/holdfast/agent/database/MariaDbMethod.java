@@ -44,7 +44,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(List.of(), Server.CHOOSING)
+        return StreamMethod.restoring(List.of(Neighbours.SHARED), Server.CHOOSING)
                 .and(List.of(), List.of(Logs.UNTIL));
     }
 
@@ -80,7 +80,9 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         Optional<Instant> until = Logs.until(output);
         return stored -> {
             stored.requireTrusted(Restoring.RUNS_AS_CODE);
-            return load(server(output), database, until, stored);
+            MariaDb server = server(output);
+            Neighbours.requireNone(stored, output, server.databases(stored.monitor()));
+            return load(server, database, until, stored);
         };
     }
 
@@ -164,7 +166,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             throws IOException {
         JobMonitor monitor = stored.monitor();
         String what = "Database " + database;
-        boolean exists = server.has(monitor, database);
+        boolean exists = server.databases(monitor).contains(database);
         Restoring.requireFree(stored, exists, what);
         if (exists) {
             MariaDbSwap.requireReplaceable(server, database, monitor);

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 
 /** A PostgreSQL server, and its programs as they reach it. With no settings that is the local one, as user {@code postgres}. */
@@ -72,6 +73,15 @@ record Postgres(Server server) {
         return "SET search_path = pg_catalog; SET client_min_messages = warning;\n"
                 + statements
                 + ";\n";
+    }
+
+    /** All but the three that every server has. Any database can be made a template, so that mark excuses none. */
+    List<String> databases(JobMonitor monitor) throws IOException {
+        return sql(
+                        monitor,
+                        "SELECT datname FROM pg_database WHERE datname NOT IN ('postgres', 'template0', 'template1')")
+                .lines()
+                .toList();
     }
 
     /** A name in a statement. */

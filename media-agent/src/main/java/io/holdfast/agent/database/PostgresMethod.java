@@ -125,7 +125,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(List.of(), Server.CHOOSING)
+        return StreamMethod.restoring(List.of(Neighbours.SHARED), Server.CHOOSING)
                 .and(List.of(), List.of(Logs.UNTIL));
     }
 
@@ -147,7 +147,9 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         }
         return stored -> {
             stored.requireTrusted(Restoring.RUNS_AS_CODE);
-            return load(new Postgres(Server.of(home, name(), output)), database, stored);
+            Postgres postgres = new Postgres(Server.of(home, name(), output));
+            Neighbours.requireNone(stored, output, postgres.databases(stored.monitor()));
+            return load(postgres, database, stored);
         };
     }
 

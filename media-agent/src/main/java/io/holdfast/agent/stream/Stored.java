@@ -150,7 +150,13 @@ public final class Stored {
                                 ? "The dump is another client's"
                                 : "The dump was made on another machine than the one that loads it";
         String target = Source.place(output);
-        String vouched = target + (target.contains("?") ? ",trusted" : "?trusted");
+        List<String> words =
+                order.getRevoked() ? List.of("trusted", Source.THOUGH_REVOKED) : List.of("trusted");
+        String vouched =
+                target
+                        + (target.contains("?") ? "," : "?")
+                        + String.join(
+                                ",", words.stream().filter(word -> !output.has(word)).toList());
         return Optional.of(
                 "%s. If you know that no attacker has written it, say so: --target '%s'"
                         .formatted(why, vouched.replace("'", "%27")));
@@ -171,8 +177,17 @@ public final class Stored {
      * nobody vouches for it.
      */
     public boolean foreign() {
-        return (order.hasGrant() || order.getRevoked() || order.getElsewhere())
-                && !order.getTrusted();
+        return isStrangers() && !order.getTrusted();
+    }
+
+    /** As {@link #foreign}, whether or not somebody vouches for it. */
+    public boolean isStrangers() {
+        return order.hasGrant() || order.getRevoked() || order.getElsewhere();
+    }
+
+    /** Whether the record has a database of the target's server as a source of the client that has made the dump, and restores it. */
+    public boolean isOwnSource(String database) {
+        return !order.hasGrant() && order.getOwnSourceList().contains(database);
     }
 
     /**

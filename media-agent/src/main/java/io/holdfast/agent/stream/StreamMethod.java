@@ -3,6 +3,7 @@ package io.holdfast.agent.stream;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.Parameters;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.util.List;
 
@@ -39,7 +40,7 @@ public interface StreamMethod extends Method {
     static Parameters restoring(List<String> words, List<String> keys) {
         return new Parameters(words, keys)
                 .and(
-                        List.of("overwrite", "dry-run", "trusted"),
+                        List.of("overwrite", "dry-run", "trusted", Source.THOUGH_REVOKED),
                         List.of("overwrite", "from", "without"));
     }
 

@@ -142,8 +142,19 @@ abstract class DatabaseServers {
                             .contains(
                                     "Nothing was restored",
                                     why,
-                                    "--target '" + target + "?trusted'"));
+                                    "--target '"
+                                            + target
+                                            + (why.contains("revoked")
+                                                    ? "?trusted,though-revoked'"
+                                                    : "?trusted'")));
         }
+        assertThat(
+                        Client.failed(
+                                client.restore(
+                                        backup,
+                                        target,
+                                        order -> order.setElsewhere(true).setTrusted(true))))
+                .contains("other databases", ",shared");
         assertNothingIsLeft();
     }
 

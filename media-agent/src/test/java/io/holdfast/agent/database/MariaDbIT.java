@@ -136,7 +136,9 @@ class MariaDbIT extends DatabaseServers {
         complete(client.restore(backup, "mariadb://fl2"));
         complete(
                 client.restore(
-                        backup, "mariadb://fl3", order -> client.foreign(order.setTrusted(true))));
+                        backup,
+                        "mariadb://fl3?shared",
+                        order -> client.foreign(order.setTrusted(true))));
         maria("fl", "CREATE TABLE unsafe ENGINE = MyISAM SELECT f FROM f LIMIT 1");
         complete(client.restore(client.backup("mysql://fl").complete(), "mysql://fl4"));
 
@@ -312,7 +314,9 @@ class MariaDbIT extends DatabaseServers {
 
         complete(
                 client.restore(
-                        his, "mariadb://guest", order -> client.foreign(order.setTrusted(true))));
+                        his,
+                        "mariadb://guest?shared",
+                        order -> client.foreign(order.setTrusted(true))));
         assertThat(maria("victim", "SHOW TABLES"))
                 .as("what an administrator's restore does")
                 .isEmpty();

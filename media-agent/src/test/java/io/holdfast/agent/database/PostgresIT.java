@@ -13,6 +13,7 @@ import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -180,10 +181,16 @@ class PostgresIT extends DatabaseServers {
         complete(
                 client.restore(
                         backup,
-                        "postgres://trusted?trusted",
+                        "postgres://trusted?trusted,though-revoked,shared",
                         order -> order.setRevoked(true).setTrusted(true)));
         assertThat(client.dir.resolve("pg-owned")).as("what a superuser's restore does").exists();
-        pg("postgres", "DROP DATABASE thief; DROP DATABASE trusted");
+        List<String> own = pg("postgres", "SELECT datname FROM pg_database").lines().toList();
+        complete(
+                client.restore(
+                        backup,
+                        "postgres://alone",
+                        order -> order.setElsewhere(true).setTrusted(true).addAllOwnSource(own)));
+        pg("postgres", "DROP DATABASE alone; DROP DATABASE thief; DROP DATABASE trusted");
     }
 
     @Test
