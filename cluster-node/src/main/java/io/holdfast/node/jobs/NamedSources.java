@@ -140,7 +140,7 @@ final class NamedSources {
                 .flatMap(client -> client.view().sources().stream())
                 .filter(Source::isNamed)
                 .map(Source::parse)
-                .filter(source -> readsDumpsOf(target.get().method(), source.method()))
+                .filter(source -> target.get().method().equals(source.method()))
                 .filter(source ->
                         server(source.identifier(output.endpoint(), "READ")).equals(server(output)))
                 .map(Source::what)

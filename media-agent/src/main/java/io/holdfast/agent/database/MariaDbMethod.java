@@ -81,8 +81,8 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         return stored -> {
             stored.requireTrusted(Restoring.RUNS_AS_CODE);
             MariaDb server = server(output);
-            Neighbours.requireNone(stored, output, server.databases(stored.monitor()));
-            return load(server, database, until, stored);
+            Neighbours.requireNone(stored, output, server::databases);
+            return load(server, output, until, stored);
         };
     }
 
@@ -162,8 +162,9 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     }
 
     private static String load(
-            MariaDb server, String database, Optional<Instant> until, Stored stored)
+            MariaDb server, Identifier output, Optional<Instant> until, Stored stored)
             throws IOException {
+        String database = output.location();
         JobMonitor monitor = stored.monitor();
         String what = "Database " + database;
         boolean exists = server.databases(monitor).contains(database);
@@ -186,6 +187,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         try (Restoring restoring = new Restoring(stored)) {
             String fresh = restoring.name("new");
             create(server, fresh, collation, restoring);
+            Neighbours.requireNone(stored, output, server::databases, fresh);
             InputStream script =
                     MariaDbScript.of(MariaDbEvents.inDump(base.open(DUMP), Change.PARK), original);
             boolean renamed = !database.equals(original);

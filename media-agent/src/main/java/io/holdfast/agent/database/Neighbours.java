@@ -1,8 +1,10 @@
 package io.holdfast.agent.database;
 
 import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.Stored;
 import io.holdfast.standard.Identifier;
+import java.io.IOException;
 import java.util.List;
 
 /** Vouching for a dump is routine after a failover. Putting others' databases at stake by it is a second decision (ADR 39). */
@@ -12,20 +14,31 @@ final class Neighbours {
 
     private Neighbours() {}
 
+    /** Asks a server for all its databases but its own. */
+    interface Listing {
+        List<String> now(JobMonitor monitor) throws IOException;
+    }
+
     /**
      * Refuses a stranger's dump where the server has any database but the target and the sources of the dump's own client.
+     * To be called again once the new database is made: of two restores that begin at once, one then sees the other.
      *
-     * @param databases all but the server's own
+     * @param made what this restore has made so far
      */
-    static void requireNone(Stored stored, Identifier output, List<String> databases)
-            throws JobFailed {
+    static void requireNone(Stored stored, Identifier output, Listing databases, String... made)
+            throws IOException {
+        if (!stored.isStrangers() || output.has(SHARED)) {
+            return;
+        }
         List<String> others =
-                databases.stream()
+                databases.now(stored.monitor()).stream()
                         .filter(name ->
-                                !name.equals(output.location()) && !stored.isOwnSource(name))
+                                !name.equals(output.location())
+                                        && !List.of(made).contains(name)
+                                        && !stored.isOwnSource(name))
                         .sorted()
                         .toList();
-        if (stored.isStrangers() && !output.has(SHARED) && !others.isEmpty()) {
+        if (!others.isEmpty()) {
             throw new JobFailed(
                     ("Nothing was restored: this server has other databases (%s). If an attacker has written this dump after all, he can read and change"
                                     + " them. Load it into a server of its own, or take that risk: add ',shared' to the target")

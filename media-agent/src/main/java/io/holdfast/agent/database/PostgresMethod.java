@@ -137,7 +137,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Loading load(Identifier output) {
-        String database = database(output);
+        var _ = database(output);
         if (output.param(Logs.UNTIL).isPresent()) {
             throw Errors.refused(
                     "Refused output "
@@ -148,8 +148,8 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         return stored -> {
             stored.requireTrusted(Restoring.RUNS_AS_CODE);
             Postgres postgres = new Postgres(Server.of(home, name(), output));
-            Neighbours.requireNone(stored, output, postgres.databases(stored.monitor()));
-            return load(postgres, database, stored);
+            Neighbours.requireNone(stored, output, postgres::databases);
+            return load(postgres, output, stored);
         };
     }
 
@@ -190,8 +190,9 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         }
     }
 
-    private static String load(Postgres postgres, String database, Stored stored)
+    private static String load(Postgres postgres, Identifier output, Stored stored)
             throws IOException {
+        String database = database(output);
         JobMonitor monitor = stored.monitor();
         String what = "Database " + database;
         String locale = locale(stored);
@@ -213,6 +214,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                     restoring.lasting(),
                     "CREATE DATABASE %s TEMPLATE template0 %s; REVOKE ALL ON DATABASE %s FROM PUBLIC"
                             .formatted(fresh, locale, fresh));
+            Neighbours.requireNone(stored, output, postgres::databases, fresh);
             fill(postgres, fresh, stored);
             monitor.checkCancelled();
             String old = restoring.name("old");

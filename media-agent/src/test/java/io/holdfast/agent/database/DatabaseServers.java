@@ -148,14 +148,43 @@ abstract class DatabaseServers {
                                                     ? "?trusted,though-revoked'"
                                                     : "?trusted'")));
         }
+        assertNothingIsLeft();
+    }
+
+    /** @param all the server's databases, {@code next door} among them */
+    static void requireNeighboursAreSpared(Backup backup, String target, List<String> all)
+            throws IOException {
+        List<String> own = all.stream().filter(name -> !name.equals("next door")).toList();
+        for (boolean dryRun : List.of(true, false)) {
+            assertThat(
+                            Client.failed(
+                                    client.restore(
+                                            backup,
+                                            target,
+                                            order ->
+                                                    order.setElsewhere(true)
+                                                            .setTrusted(true)
+                                                            .addAllOwnSource(own)
+                                                            .setDryRun(dryRun))))
+                    .contains("other databases (next door)", ",shared");
+        }
         assertThat(
                         Client.failed(
                                 client.restore(
                                         backup,
                                         target,
-                                        order -> order.setElsewhere(true).setTrusted(true))))
-                .contains("other databases", ",shared");
+                                        order ->
+                                                client.foreign(
+                                                        order.setTrusted(true)
+                                                                .addAllOwnSource(all)))))
+                .as("another client's databases may have the same names")
+                .contains("other databases");
         assertNothingIsLeft();
+        Client.complete(
+                client.restore(
+                        backup,
+                        target,
+                        order -> order.setElsewhere(true).setTrusted(true).addAllOwnSource(all)));
     }
 
     static final String SHOP =

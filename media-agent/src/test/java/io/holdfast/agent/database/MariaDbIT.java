@@ -351,4 +351,37 @@ class MariaDbIT extends DatabaseServers {
         assertThat(failed(client.restore(forged(dump), "mariadb://alias"))).contains("no UTF-8");
         assertThat(maria("", "SHOW DATABASES").lines()).doesNotContain("alias");
     }
+
+    @Test
+    void aStrangersDumpGetsNoServerWithNeighboursUnasked() throws Exception {
+        maria("", "CREATE DATABASE `next door`");
+
+        requireNeighboursAreSpared(
+                forged("CREATE TABLE t (x INT);"),
+                "mariadb://arrived",
+                maria("", "SHOW DATABASES").lines().toList());
+    }
+
+    @Test
+    void aNeighbourThatComesAfterTheFirstLookIsSeen() throws Exception {
+        Backup his = forged("CREATE TABLE t (x INT);");
+        List<String> all = maria("", "SHOW DATABASES").lines().toList();
+        client.program(
+                "race/mariadb",
+                "sed 's/CREATE DATABASE .holdfast_new/CREATE DATABASE latecomer; &/' | /usr/bin/mariadb \"$@\"");
+        client.sh(
+                "(cat agent/databases/mariadb.conf; echo programs = $PWD/race) > agent/databases/mariadb@race.conf");
+
+        assertThat(
+                        failed(
+                                client.restore(
+                                        his,
+                                        "mariadb://raced?server:race",
+                                        order ->
+                                                order.setElsewhere(true)
+                                                        .setTrusted(true)
+                                                        .addAllOwnSource(all))))
+                .contains("other databases (latecomer)");
+        assertNothingIsLeft();
+    }
 }

@@ -327,4 +327,14 @@ class PostgresIT extends DatabaseServers {
         assertThat(AgentFixture.collect(events).outcome.getState())
                 .isEqualTo(Outcome.State.CANCELLED);
     }
+
+    @Test
+    void aStrangersDumpGetsNoServerWithNeighboursUnaskedThoughTheseAreTemplates() throws Exception {
+        pg("postgres", "CREATE DATABASE sent; CREATE DATABASE \"next door\" IS_TEMPLATE true");
+
+        requireNeighboursAreSpared(
+                client.backup("postgres://sent").complete(),
+                "postgres://arrived",
+                pg("postgres", "SELECT datname FROM pg_database").lines().toList());
+    }
 }
