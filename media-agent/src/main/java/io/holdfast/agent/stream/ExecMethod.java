@@ -60,6 +60,9 @@ public record ExecMethod(String name, String version, Path home) implements Stre
         Matcher location = location(output);
         return stored -> {
             String role = stored.foreign() ? "restore-foreign" : "restore";
+            if (stored.foreign()) {
+                requireProgram(stored, location.group(1), role);
+            }
             long bytes = stored.size(STREAM);
             Program program =
                     program(output, location, role)
@@ -76,6 +79,14 @@ public record ExecMethod(String name, String version, Path home) implements Stre
                             stored.dryRun() ? "would be given" : "has taken",
                             bytes);
         };
+    }
+
+    private void requireProgram(Stored stored, String folder, String role) throws IOException {
+        try {
+            var _ = OwnFiles.program(home, folder, role);
+        } catch (JobFailed e) {
+            throw stored.forLackOfTrust(String.valueOf(e.getMessage()));
+        }
     }
 
     private Matcher location(Identifier identifier) {

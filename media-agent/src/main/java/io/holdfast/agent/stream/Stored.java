@@ -42,6 +42,9 @@ public final class Stored {
     /** Fetched with one question. */
     private static final int CHUNKS = 4;
 
+    /** The note of a database that a program from before ADR 39 had loaded from a stranger's dump. */
+    private static final String GUEST = "guest";
+
     private final PieceReader piece;
     private final JobMonitor monitor;
     private final UUID job;
@@ -49,6 +52,7 @@ public final class Stored {
     private final SortedMap<String, ManifestEntry> files = new TreeMap<>();
     private final Map<String, ManifestEntry> folders = new HashMap<>();
     private final Set<String> opened = ConcurrentHashMap.newKeySet();
+    private boolean wantsTrust;
 
     private Stored(
             PieceReader piece,
@@ -122,7 +126,9 @@ public final class Stored {
                 try {
                     done = loading.from(stored);
                 } catch (JobFailed e) {
-                    throw doubt.map(why -> new JobFailed(e.getMessage() + ". " + why)).orElse(e);
+                    throw doubt.filter(_ -> stored.wantsTrust)
+                            .map(why -> new JobFailed(e.getMessage() + ". " + why))
+                            .orElse(e);
                 }
                 doubt.filter(_ -> !order.hasGrant()).ifPresent(monitor::warn);
                 return Outcome.newBuilder()
@@ -148,7 +154,9 @@ public final class Stored {
                         ? "Its client was revoked after this backup"
                         : order.hasGrant()
                                 ? "The dump is another client's"
-                                : "The dump was made on another machine than the one that loads it";
+                                : order.getElsewhere()
+                                        ? "The dump was made on another machine than the one that loads it"
+                                        : "Its database was once loaded from a stranger's dump";
         String target = Source.place(output);
         List<String> words =
                 order.getRevoked() ? List.of("trusted", Source.THOUGH_REVOKED) : List.of("trusted");
@@ -182,7 +190,10 @@ public final class Stored {
 
     /** As {@link #foreign}, whether or not somebody vouches for it. */
     public boolean isStrangers() {
-        return order.hasGrant() || order.getRevoked() || order.getElsewhere();
+        return order.hasGrant()
+                || order.getRevoked()
+                || order.getElsewhere()
+                || note(GUEST).isPresent();
     }
 
     /** Whether the record has a database of the target's server as a source of the client that has made the dump, and restores it. */
@@ -198,11 +209,17 @@ public final class Stored {
      */
     public void requireTrusted(String danger) throws JobFailed {
         if (foreign()) {
-            throw new JobFailed(
+            throw forLackOfTrust(
                     "Nothing was restored. "
                             + danger
                             + ". To read it first, restore it as files: --target /FOLDER");
         }
+    }
+
+    /** A refusal that would not be if somebody vouched for the dump. Only to such a one the job adds how. */
+    JobFailed forLackOfTrust(String message) {
+        wantsTrust = true;
+        return new JobFailed(message);
     }
 
     /** Whether nothing may be changed. */

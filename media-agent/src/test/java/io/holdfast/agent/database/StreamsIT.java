@@ -118,7 +118,8 @@ class StreamsIT extends DatabaseServers {
         Backup forged = client.backup(source);
         client.sh("rm agent/databases/sqlite.conf");
         assertThat(failed(client.restore(forged.complete(), source + "-copy", client::foreign)))
-                .contains("out of memory");
+                .contains("out of memory")
+                .doesNotContain("trusted");
     }
 
     @Test
@@ -173,7 +174,7 @@ class StreamsIT extends DatabaseServers {
         complete(client.restore(backup, "exec://ldap/copy"));
         assertThat(client.dir.resolve("agent/exec/ldap/copy.12.false")).hasContent("people -n:1");
         assertThat(failed(client.restore(backup, "exec://ldap/copy", client::foreign)))
-                .contains("restore-foreign");
+                .contains("restore-foreign", "?trusted");
         assertThat(failed(client.restore(backup, "postgres://x")))
                 .contains("no dump of this method");
         client.sh("chmod -x agent/exec/ldap/restore");
