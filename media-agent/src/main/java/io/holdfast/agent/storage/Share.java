@@ -62,13 +62,15 @@ public final class Share implements Payer {
         if (saved.length > 1 + days.length) { // an older program has not counted them
             System.arraycopy(saved, 1 + days.length, manifests, 0, manifests.length);
         }
+        int counts = 1 + days.length + manifests.length;
+        daySteps = saved.length > counts ? saved[counts] : 0;
         bytes = sum(0, days.length);
         at(now);
     }
 
-    /** When today began, the bytes of each day, and those of its manifests. */
+    /** When today began, the bytes of each day, those of its manifests, and today's steps. */
     synchronized long[] saved() {
-        return Longs.concat(new long[] {day}, days, manifests);
+        return Longs.concat(new long[] {day}, days, manifests, new long[] {daySteps});
     }
 
     /** Begins another day, when one has passed. */

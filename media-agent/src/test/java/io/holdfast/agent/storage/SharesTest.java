@@ -3,9 +3,12 @@ package io.holdfast.agent.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -131,5 +134,23 @@ class SharesTest {
         assertThat(after.fitsManifests(FrameKind.DATA, 10_000, 100_000)).isTrue();
         after.at(Duration.ofDays(15).toNanos());
         assertThat(after.fitsManifests(FrameKind.NODE, 90_000, 100_000)).isTrue();
+    }
+
+    @Test
+    void theStepsOfADayCountOverARestart() {
+        var node =
+                new Frame.Header(
+                        FrameKind.NODE,
+                        new UUID(0, 1),
+                        List.of(),
+                        0,
+                        (int) Share.FEW_STEPS / 2 * 512);
+        var small = new ChunkStore.Usage(0, 0, 0, DISK, DISK, 1);
+        Share before = new Share(0);
+        assertThat(before.fitsWalks(node, small)).isTrue();
+
+        assertThat(new Share(1, before.saved()).fitsWalks(node, small)).isFalse();
+        assertThat(new Share(Duration.ofDays(1).toNanos(), before.saved()).fitsWalks(node, small))
+                .isTrue();
     }
 }
