@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,17 +62,23 @@ public final class Bundle {
     /** Whether these files, in this order, are all that their chunks hold: a whole bundle, or one file that is in none. */
     static boolean isWhole(List<FileCache.Known> files) {
         FileCache.Known first = files.getFirst();
-        if (first.place().equals(Place.NONE)) {
+        if (first.place().total() == 0) {
             return files.size() == 1;
         }
         int offset = 0;
         for (FileCache.Known file : files) {
-            if (!file.place().equals(new Place(offset, first.place().total()))
-                    || !file.content().equals(first.content())) {
+            if (file.place().offset() != offset
+                    || file.place().total() != first.place().total()
+                    || file.content().size() != 1
+                    || !chunk(file).equals(chunk(first))) {
                 return false;
             }
             offset += (int) file.size();
         }
         return offset == first.place().total();
+    }
+
+    private static ChunkId chunk(FileCache.Known file) {
+        return file.content().get(0).reference().id();
     }
 }

@@ -2,7 +2,6 @@ package io.holdfast.agent.files;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.piece.KnownChunk;
 import io.holdfast.agent.piece.PartPieces;
 import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.chunk.ChunkId;
@@ -91,6 +90,7 @@ final class TreeReader implements PieceWriter.Source {
 
     private final LongAdder unchangedCount = new LongAdder();
     private final LongAdder excludedCount = new LongAdder();
+    private final long mostEntryBytes;
     private final AtomicLong entryBytes = new AtomicLong();
 
     /** The source, or the folder that holds the one file that is the source; open while it runs. */
@@ -110,7 +110,8 @@ final class TreeReader implements PieceWriter.Source {
         this.sources = new Include(spec.sources().stream().map(TargetFolders::utf8).toList());
         this.counts = new SourceCounts(sources, spec.sources().size());
         this.mounts = new Mounts(spec.source(), spec.mounted());
-        this.memory = new FolderMemory(hook::spareBytes, hook.entryBytes() / 50);
+        this.mostEntryBytes = hook.entryBytes();
+        this.memory = new FolderMemory(hook::spareBytes, mostEntryBytes / 50);
         this.queue = new ReadQueue(spec.job(), monitor);
     }
 
@@ -340,7 +341,7 @@ final class TreeReader implements PieceWriter.Source {
             }
             folder.bytes = Slices.memory(found);
             long held = entryBytes.addAndGet(folder.bytes);
-            if (found.size() > hook.folderNames() && held < hook.entryBytes() / 4 * 3) {
+            if (found.size() > hook.folderNames() && held < mostEntryBytes / 4 * 3) {
                 Slices.of(found, hook.folderNames())
                         .reversed()
                         .forEach(s -> queue.offer(folder.cut(s)));
@@ -366,9 +367,9 @@ final class TreeReader implements PieceWriter.Source {
                 monitor.checkCancelled();
                 long bytes = ENTRY_BYTES;
                 if (!memory.admits(folder)
-                        || folder.bytes + bytes > hook.entryBytes()
-                        || entryBytes.get() + bytes > hook.entryBytes()
-                                && folder.bytes > hook.entryBytes() / 4) {
+                        || folder.bytes + bytes > mostEntryBytes
+                        || entryBytes.get() + bytes > mostEntryBytes
+                                && folder.bytes > mostEntryBytes / 4) {
                     monitor.leaveOut(
                             path,
                             "%d of the %d files and folders in it are left out: %s"
@@ -650,7 +651,7 @@ final class TreeReader implements PieceWriter.Source {
                             content.size(),
                             inode,
                             content.holes(),
-                            content.chunks().stream().map(KnownChunk::reference).toList(),
+                            content.references(),
                             content.place().offset());
             if (!add(folder, file)) {
                 return;

@@ -1,6 +1,8 @@
 package io.holdfast.agent.piece;
 
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.EntryBytes;
+import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Sealer;
 import java.io.IOException;
@@ -12,6 +14,7 @@ import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -184,6 +187,12 @@ final class ChunkSink implements AutoCloseable {
         ByteBuffer fingerprint = ByteBuffer.wrap(sealer.fingerprint(all.array(), 0, all.limit()));
         Reference same = before.get(fingerprint);
         return new KnownChunk(same == null ? node(plain, children) : same, fingerprint);
+    }
+
+    /** A folder's fingerprint, unless it is very large. No node has the same: none has -1 children. */
+    Optional<ByteBuffer> fingerprint(List<ManifestEntry> entries) {
+        return EntryBytes.of(entries)
+                .map(all -> ByteBuffer.wrap(sealer.fingerprint(all, 0, all.length)));
     }
 
     /** Takes a manifest node, as {@code ManifestWriter.NodeSink}. */

@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -253,19 +254,28 @@ public final class PieceWriter {
          * As {@link #folder(List)}, for a folder that is backed up again and again.
          *
          * @param before its nodes in a piece that the storage has, by fingerprint: these are neither sealed nor offered again
-         * @param nodes gets its nodes of today
+         * @param nodes gets its nodes of today, and its top one also by the fingerprint of all entries
          */
         public Reference folder(
                 List<ManifestEntry> entries,
                 Map<ByteBuffer, Reference> before,
                 List<KnownChunk> nodes)
                 throws IOException {
-            return new ManifestWriter(
-                            (plain, children) -> {
-                                nodes.add(sink.node(plain, children, before));
-                                return nodes.getLast().reference();
-                            })
-                    .directory(entries);
+            Optional<ByteBuffer> whole = sink.fingerprint(entries);
+            Optional<Reference> same = whole.map(before::get);
+            if (same.isPresent()) {
+                before.forEach((fingerprint, node) -> nodes.add(new KnownChunk(node, fingerprint)));
+                return same.get();
+            }
+            Reference top =
+                    new ManifestWriter(
+                                    (plain, children) -> {
+                                        nodes.add(sink.node(plain, children, before));
+                                        return nodes.getLast().reference();
+                                    })
+                            .directory(entries);
+            whole.ifPresent(fingerprint -> nodes.add(new KnownChunk(top, fingerprint)));
+            return top;
         }
 
         /** As {@link #folder} for the piece's top folder, which also gets what is {@link Beside} the source. */
