@@ -169,7 +169,7 @@ final class BucketPackHome implements PackHome {
     public void read(ChunkIndex.Located at, byte[] record, byte[] frame) throws IOException {
         boolean isNode = at.kind() == FrameKind.NODE;
         if (isNode) {
-            if (has(local::read, at, record, frame)
+            if (has(local::readNode, at, record, frame)
                     || (shelf.has(at.pack()) && has(shelf::read, at, record, frame))) {
                 return;
             }
@@ -179,12 +179,9 @@ final class BucketPackHome implements PackHome {
         readAnywhere(at.pack(), at.offset(), frame, !isNode);
     }
 
-    private interface Copy {
-        void read(int pack, long offset, byte[] target) throws IOException;
-    }
-
     /** Reads a frame from a copy. @return whether it is whole there; why not, the way by the map tells */
-    private static boolean has(Copy copy, ChunkIndex.Located at, byte[] record, byte[] frame) {
+    private static boolean has(
+            ReadAround.Packs copy, ChunkIndex.Located at, byte[] record, byte[] frame) {
         try {
             copy.read(at.pack(), at.offset() - record.length, record);
             if (PackFormat.frameBytes(record, 0) != frame.length) {
@@ -199,7 +196,8 @@ final class BucketPackHome implements PackHome {
 
     @Override
     public boolean isFar(ChunkIndex.Located at) {
-        return !has(local::read, at, new byte[PackFormat.RECORD_BYTES], new byte[at.frameBytes()]);
+        return !has(
+                local::readNode, at, new byte[PackFormat.RECORD_BYTES], new byte[at.frameBytes()]);
     }
 
     private static boolean isHere(PackMap map, long offset, int length) {

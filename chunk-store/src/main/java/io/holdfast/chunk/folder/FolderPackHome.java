@@ -1,5 +1,6 @@
 package io.holdfast.chunk.folder;
 
+import io.holdfast.chunk.FrameKind;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.DirectoryIteratorException;
@@ -23,12 +24,14 @@ final class FolderPackHome implements PackHome {
     private final Path packs;
     private final Disk disk;
     private final PackReaders readers;
+    private final ReadAround nodes;
 
     /** The home in a store's folder, which need not exist; touches no file. */
     FolderPackHome(Path folder, Disk disk) {
         this.packs = folder.resolve(PACKS);
         this.disk = disk;
         this.readers = new PackReaders(packs);
+        this.nodes = new ReadAround(readers::read, System::nanoTime);
     }
 
     /** Makes the folders that are absent, each name durable before anything is put below it. */
@@ -97,6 +100,18 @@ final class FolderPackHome implements PackHome {
     @Override
     public void read(int pack, long offset, byte[] target) throws IOException {
         readers.read(pack, offset, target);
+    }
+
+    @Override
+    public void read(ChunkIndex.Located at, byte[] record, byte[] frame) throws IOException {
+        ReadAround.Packs from = at.kind() == FrameKind.NODE ? nodes::read : readers::read;
+        from.read(at.pack(), at.offset() - record.length, record);
+        from.read(at.pack(), at.offset(), frame);
+    }
+
+    /** Reads a NODE frame, or its record header. */
+    void readNode(int pack, long offset, byte[] target) throws IOException {
+        nodes.read(pack, offset, target);
     }
 
     @Override
