@@ -2,7 +2,7 @@ package io.holdfast.portal;
 
 import gg.jte.ContentType;
 import gg.jte.TemplateEngine;
-import gg.jte.output.StringOutput;
+import gg.jte.output.WriterOutput;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Dates;
 import io.holdfast.node.api.HistoryView;
@@ -191,9 +191,11 @@ public final class Stay extends Exchange {
     }
 
     private MutableHttpResponse<?> render(String template, Object model) {
-        StringOutput html = new StringOutput();
-        TEMPLATES.render(template + ".jte", Map.of("stay", this, "model", model), html);
-        return html(html.toString());
+        return html(out ->
+                TEMPLATES.render(
+                        template + ".jte",
+                        Map.of("stay", this, "model", model),
+                        new WriterOutput(out)));
     }
 
     /** Sends the browser on after a write, and says where that is kept. */

@@ -221,10 +221,9 @@ public abstract class Exchange {
     // ---------------------------------------------------------------- answers
 
     /** A whole page, which has shown its toast. */
-    protected MutableHttpResponse<?> html(String page) {
+    protected MutableHttpResponse<?> html(PageBytes.Rendering page) {
         MutableHttpResponse<?> answer =
-                HttpResponse.ok(page.getBytes(StandardCharsets.UTF_8))
-                        .contentType("text/html; charset=utf-8");
+                HttpResponse.ok(PageBytes.of(page)).contentType("text/html; charset=utf-8");
         return toast().isEmpty() ? answer : answer.cookie(toastCookie("", 0));
     }
 

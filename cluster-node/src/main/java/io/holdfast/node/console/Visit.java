@@ -8,9 +8,6 @@ import io.holdfast.standard.Rights;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MutableHttpResponse;
-import java.io.IOException;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -156,16 +153,9 @@ public final class Visit extends Exchange {
      * @param template below {@code src/main/jte}, without its ending
      */
     public MutableHttpResponse<?> page(String template, Object model) {
-        StringWriter html = new StringWriter();
-        try {
-            backstage
-                    .views()
-                    .render(template, Map.of("visit", this, "model", model), request())
-                    .writeTo(html);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return html(html.toString());
+        return html(
+                backstage.views().render(template, Map.of("visit", this, "model", model), request())
+                        ::writeTo);
     }
 
     @Override

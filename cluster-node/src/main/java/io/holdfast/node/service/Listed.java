@@ -6,6 +6,7 @@ import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.proto.v1.ListEntry;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.jobs.AgentWords;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -32,7 +33,10 @@ final class Listed {
     private Listed() {}
 
     /** Reads no further than it needs to; when more is left, an entry of type {@code more} says so. */
-    static List<EntryView> of(Iterator<ListEntry> found) {
+    static List<EntryView> of(Iterator<ListEntry> found, String folder, boolean recursive) {
+        // Whatever is longer than the folder that was asked for counts as a name.
+        int mostAbove =
+                recursive ? Integer.MAX_VALUE : folder.getBytes(StandardCharsets.UTF_8).length + 1;
         List<EntryView> entries = new ArrayList<>();
         long chars = 0;
         while (found.hasNext()) {
@@ -41,7 +45,7 @@ final class Listed {
                 entries.add(EntryView.closed(AgentWords.count(said.getSize())));
                 break;
             }
-            EntryView next = entry(said);
+            EntryView next = entry(said, mostAbove);
             chars += next.path().length() + Objects.toString(next.linkTarget(), "").length();
             if (entries.size() == MAX_ENTRIES || chars > MAX_CHARS) {
                 entries.add(EntryView.more(entries.size()));
@@ -52,8 +56,8 @@ final class Listed {
         return entries;
     }
 
-    private static String path(byte[] path) {
-        int from = Bytes.lastIndexOf(path, (byte) '/') + 1;
+    private static String path(byte[] path, int mostAbove) {
+        int from = Math.min(mostAbove, Bytes.lastIndexOf(path, (byte) '/') + 1);
         int name = path.length - from;
         return name <= MAX_NAME_BYTES
                 ? PathBytes.text(path)
@@ -63,9 +67,9 @@ final class Listed {
                         + " bytes)";
     }
 
-    private static EntryView entry(ListEntry e) {
+    private static EntryView entry(ListEntry e, int mostAbove) {
         return new EntryView(
-                path(e.getPath().toByteArray()),
+                path(e.getPath().toByteArray(), mostAbove),
                 TYPES.contains(e.getType()) ? e.getType() : "unknown",
                 e.getMode(),
                 e.getUid(),

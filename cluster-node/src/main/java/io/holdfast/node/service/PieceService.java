@@ -252,7 +252,10 @@ final class PieceService {
         Context.CancellableContext call = Context.current().withCancellation();
         Context before = call.attach();
         try {
-            return Listed.of(peers.agent(agent, via.id(), LIST_DEADLINE).list(order.build()));
+            return Listed.of(
+                    peers.agent(agent, via.id(), LIST_DEADLINE).list(order.build()),
+                    request.path(),
+                    request.recursive());
         } catch (StatusRuntimeException e) {
             throw unavailable(
                     "Agent "

@@ -19,33 +19,37 @@ class ListedTest {
                 .build();
     }
 
+    private static List<EntryView> all(Iterator<ListEntry> found) {
+        return Listed.of(found, "", true);
+    }
+
     private static Iterator<ListEntry> endless(int bytes) {
         return Stream.generate(() -> entry(bytes)).iterator();
     }
 
     @Test
     void anAgentThatListsWithoutEndIsCutShort() {
-        List<EntryView> many = Listed.of(endless(3));
+        List<EntryView> many = all(endless(3));
         assertThat(many).hasSize(Listed.MAX_ENTRIES + 1);
         assertThat(many.getLast().tellsOfMore()).isTrue();
         assertThat(many.getLast().path()).contains("the first 50000 entries", "below it");
 
-        assertThat(Listed.of(endless(1 << 20))).hasSize(5);
-        assertThat(Listed.of(endless(5 << 20))).singleElement().matches(EntryView::tellsOfMore);
+        assertThat(all(endless(1 << 20))).hasSize(5);
+        assertThat(all(endless(5 << 20))).singleElement().matches(EntryView::tellsOfMore);
     }
 
     @Test
     void whatCountsIsTheTextThatAnEntryBecomes() {
         ListEntry spelledLong =
                 entry(3).toBuilder().setLinkTarget(ByteString.copyFrom(new byte[600_000])).build();
-        assertThat(Listed.of(Stream.generate(() -> spelledLong).iterator())).hasSize(2);
+        assertThat(all(Stream.generate(() -> spelledLong).iterator())).hasSize(2);
     }
 
     @Test
     void aNameOrTypeThatNoDiskHasIsCut() {
         String longest = "\u20ac".repeat(255);
         List<EntryView> listed =
-                Listed.of(
+                all(
                         Stream.of(longest, "\1".repeat(1_000_000))
                                 .map(name ->
                                         ListEntry.newBuilder()
@@ -62,7 +66,7 @@ class ListedTest {
     @Test
     void foldersThatWereNotLookedIntoAreToldOfInOurWords() {
         ListEntry closed = entry(99).toBuilder().setType("closed").setSize(2).build();
-        List<EntryView> listed = Listed.of(List.of(entry(3), closed, entry(3)).iterator());
+        List<EntryView> listed = all(List.of(entry(3), closed, entry(3)).iterator());
         assertThat(listed).hasSize(2);
         assertThat(listed.getLast().tellsOfMore()).isTrue();
         assertThat(listed.getLast().path()).startsWith("2 folders are listed without");
@@ -70,8 +74,19 @@ class ListedTest {
 
     @Test
     void whatFitsIsListedWhole() {
-        List<EntryView> all =
-                Listed.of(Collections.nCopies(Listed.MAX_ENTRIES, entry(3)).iterator());
+        List<EntryView> all = all(Collections.nCopies(Listed.MAX_ENTRIES, entry(3)).iterator());
         assertThat(all).hasSize(Listed.MAX_ENTRIES).noneMatch(EntryView::tellsOfMore);
+    }
+
+    @Test
+    void anEntryOfOneFolderIsNoLongerThanThatAndAName() {
+        String deep = "a/".repeat(999) + "a";
+        ListEntry within =
+                entry(3).toBuilder().setPath(ByteString.copyFromUtf8(deep + "/b")).build();
+
+        List<EntryView> listed = Listed.of(List.of(within, entry(500_000)).iterator(), deep, false);
+
+        assertThat(listed.getFirst().path()).isEqualTo(deep + "/b");
+        assertThat(listed.getLast().path().length()).isLessThan(3_100);
     }
 }
