@@ -488,11 +488,16 @@ public final class JobRunner implements AutoCloseable {
     /**
      * What an agent says of a planned move counts when there is one: another job goes on with what that has stopped,
      * and with that one another, so a stolen agent would have all other jobs out of the record within hours. The first time
-     * it is believed: a leader before may have asked, for a move that was given up.
+     * it is believed: a leader before may have asked, for a move that was given up. What somebody has cancelled never goes on.
      */
     private Outcome believed(JobRecord job, Outcome said, Follower follower) {
-        if (said.getState() != Outcome.State.CHECKPOINTED
-                || job.continues().isEmpty()
+        if (said.getState() != Outcome.State.CHECKPOINTED) {
+            return said;
+        }
+        if (follower.patience.reason().equals(Optional.of(CancelRequest.Reason.ON_REQUEST))) {
+            return said.toBuilder().setState(Outcome.State.CANCELLED).build();
+        }
+        if (job.continues().isEmpty()
                 || follower.patience.wasAsked()
                 || log.state().draining().isPresent()) {
             return said;

@@ -593,6 +593,26 @@ class JobRunnerTest {
     }
 
     @Test
+    void whatWasCancelledGetsNoSuccessorWhateverItsAgentSays() throws Exception {
+        CountDownLatch begun = new CountDownLatch(1);
+        CountDownLatch cancelled = new CountDownLatch(1);
+        ClusterLog log =
+                backup(
+                        crit(),
+                        order -> {
+                            begun.countDown();
+                            cancelled.await();
+                            return Outcome.newBuilder().setState(Outcome.State.CHECKPOINTED);
+                        });
+        begun.await();
+        assertThatThrownBy(() -> leader.cancel(job(log))).isInstanceOf(RemoteException.class);
+        cancelled.countDown();
+
+        assertThat(ended(log).state()).isEqualTo(JobState.CANCELLED);
+        assertThat(Checkpoints.due(log.state())).isEmpty();
+    }
+
+    @Test
     void whoeverTalksWithoutEndIsHeardSlowly() throws Exception {
         chatter = 7_501;
         long from = System.nanoTime();
