@@ -17,6 +17,9 @@ public record Hint(String what, String advice) {
     /** Of one job. */
     public static final int MOST = 20;
 
+    /** Letters of a message that decide its advice: an agent chooses how long it is. */
+    private static final int MOST_READ = 1000;
+
     private record Rule(Pattern fits, String advice) {
         Rule(String fits, String advice) {
             this(Pattern.compile(fits, Pattern.CASE_INSENSITIVE), advice);
@@ -38,7 +41,7 @@ public record Hint(String what, String advice) {
                             "vanished|changed while",
                             "It was in use. If that happens each time, ask the backup team for snapshots."),
                     new Rule(
-                            "agent.*(not answer|not reach|unreachable|said nothing)",
+                            "agent.{0,200}(not answer|not reach|unreachable|said nothing)",
                             "Switch the system on, and see that its agent runs."),
                     new Rule(
                             "^the program|program (before|after)",
@@ -74,6 +77,8 @@ public record Hint(String what, String advice) {
                                                 ? ""
                                                 : place(root, line.path()) + ": ",
                                         line.message()))
+                        .distinct()
+                        .limit(MOST)
                         .toList();
         // That there are warnings says nothing beside them.
         Stream<Hint> whole =
@@ -92,10 +97,11 @@ public record Hint(String what, String advice) {
     }
 
     static Hint of(String place, String message) {
+        String start = message.substring(0, Math.min(message.length(), MOST_READ));
         return new Hint(
                 place + message,
                 RULES.stream()
-                        .filter(rule -> rule.fits().matcher(message).find())
+                        .filter(rule -> rule.fits().matcher(start).find())
                         .map(Rule::advice)
                         .findFirst()
                         .orElse(OTHERWISE));
