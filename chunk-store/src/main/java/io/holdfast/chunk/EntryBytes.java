@@ -36,7 +36,7 @@ public final class EntryBytes {
 
     private void add(ManifestEntry entry) {
         add(entry.name());
-        add(entry.type().ordinal());
+        add(ManifestWriter.storedType(entry.type()).getNumber());
         add(entry.attributes());
         add(entry.size());
         add(entry.linkTarget());

@@ -351,7 +351,7 @@ public final class ManifestWriter {
         return stored;
     }
 
-    private static Entry.Type storedType(ManifestEntry.Type type) {
+    static Entry.Type storedType(ManifestEntry.Type type) {
         return switch (type) {
             case FILE -> Entry.Type.FILE;
             case DIRECTORY -> Entry.Type.DIRECTORY;
