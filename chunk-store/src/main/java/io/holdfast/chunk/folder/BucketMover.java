@@ -184,8 +184,17 @@ public final class BucketMover {
 
     /** One round; one thread at a time. @return whether there was work, and so may be more */
     boolean round() throws IOException {
+        return round(this::makeRoom);
+    }
+
+    /** The same as if the disk had this room. */
+    boolean round(long freeBytes, long diskBytes) throws IOException {
+        return round(() -> makeRoom(freeBytes, diskBytes));
+    }
+
+    private boolean round(Step makeRoom) throws IOException {
         try {
-            boolean worked = work();
+            boolean worked = work(makeRoom);
             if (trouble.isPresent()) {
                 trouble = Optional.empty();
                 say.accept("Bucket " + home.settings.location() + " is in order again");
@@ -203,10 +212,10 @@ public final class BucketMover {
         }
     }
 
-    private boolean work() throws IOException {
+    private boolean work(Step makeRoom) throws IOException {
         begun = false;
         List<IOException> failures = new ArrayList<>();
-        attempt(this::makeRoom, failures);
+        attempt(makeRoom, failures);
         untidy |= backlog.takeMiss() || isOver(tidied, TIDY);
         if (backlog.takeDoubt() || trouble.isPresent() || isOver(looked, LOOK)) {
             requireOwn();

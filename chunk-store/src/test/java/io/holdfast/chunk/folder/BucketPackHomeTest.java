@@ -62,7 +62,7 @@ class BucketPackHomeTest extends PackHomeContractTest {
 
     static void drain(BucketMover mover) {
         try {
-            for (int round = 0; mover.round(); round++) {
+            for (int round = 0; mover.round(1L << 40, 1L << 40); round++) {
                 assertThat(round).as("rounds").isLessThan(100);
             }
         } catch (IOException e) {
