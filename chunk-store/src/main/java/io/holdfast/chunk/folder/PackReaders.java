@@ -38,7 +38,7 @@ final class PackReaders implements Closeable {
             while (true) {
                 FileChannel channel = channel(pack);
                 try {
-                    readFully(channel, offset, ByteBuffer.wrap(target));
+                    Carriers.lendTo(() -> readFully(channel, offset, ByteBuffer.wrap(target)));
                     return;
                 } catch (ClosedChannelException e) {
                     interrupted |= Thread.interrupted();

@@ -7,6 +7,7 @@ import io.holdfast.agent.tls.PeerIdentity;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
@@ -40,6 +41,9 @@ final class Efforts {
     /** For so long after it was last served, an agent counts as being there. */
     private static final long THERE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** Streams of one agent that read manifests at once, outside of a restore: a disk is shared by reads, not by clients. */
+    private static final int MANIFEST_READS = 2;
+
     private final Map<PeerIdentity, Effort> byAgent = new ConcurrentHashMap<>();
     private final Alarms alarms;
     private final LongSupplier clock;
@@ -64,6 +68,7 @@ final class Efforts {
         private final PeerIdentity peer;
         private final boolean bounded;
         private final Lock turn = new ReentrantLock(true);
+        private final Semaphore manifestReads = new Semaphore(MANIFEST_READS, true);
         private long left = ALLOWANCE_NANOS;
         private int atWork;
         private long last = clock.getAsLong();
@@ -90,6 +95,20 @@ final class Efforts {
                     var _ = note(-1, 0);
                 }
             });
+        }
+
+        /** Reads manifests, as {@link #counted}; few of the agent's streams at a time. */
+        void countedRead(AnswerTimes.Work read) throws IOException {
+            manifestReads.acquireUninterruptibly();
+            try {
+                var _ =
+                        counted(() -> {
+                            read.run();
+                            return true;
+                        });
+            } finally {
+                manifestReads.release();
+            }
         }
 
         /**

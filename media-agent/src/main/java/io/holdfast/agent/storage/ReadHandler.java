@@ -22,6 +22,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,9 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
 
     /** A reply is sent when it has so much: it costs both sides as much as opening some small frames. */
     private static final int GATHER_BYTES = 256 << 10;
+
+    /** Nodes are gathered no longer: {@link Efforts} counts only the beginning of a long piece of work. */
+    private static final long GATHER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** So much content is read before any of it is sent: it {@linkplain AnswerTimes#afterContent waits} once for all. */
     private static final int CONTENT_BYTES = 2 << 20;
@@ -158,11 +162,7 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
         if (session.purpose == Purpose.RESTORE && !session.ticket.getNamesOnly()) {
             lentNanos += effort.lent(() -> reply(session));
         } else {
-            var _ =
-                    effort.counted(() -> {
-                        reply(session);
-                        return true;
-                    });
+            effort.countedRead(() -> reply(session));
         }
     }
 
@@ -189,7 +189,10 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
         Map<ChunkId, byte[]> read = new HashMap<>();
         boolean content = false;
         int bytes = 0;
-        while (!wanted.isEmpty() && bytes < (content ? CONTENT_BYTES : GATHER_BYTES)) {
+        long began = System.nanoTime();
+        while (!wanted.isEmpty()
+                && bytes < (content ? CONTENT_BYTES : GATHER_BYTES)
+                && (content || System.nanoTime() - began < GATHER_NANOS)) {
             if (Context.current().isCancelled()) {
                 throw Status.CANCELLED.asRuntimeException(); // each frame may have to be fetched
             }
