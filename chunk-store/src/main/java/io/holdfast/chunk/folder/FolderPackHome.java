@@ -7,6 +7,7 @@ import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
@@ -31,7 +32,7 @@ final class FolderPackHome implements PackHome {
         this.packs = folder.resolve(PACKS);
         this.disk = disk;
         this.readers = new PackReaders(packs);
-        this.nodes = new ReadAround(readers::read, System::nanoTime);
+        this.nodes = new ReadAround(readers::read, System::nanoTime, new SecureRandom());
     }
 
     /** Makes the folders that are absent, each name durable before anything is put below it. */
