@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -143,9 +144,11 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
         }
         long until = at == null ? Long.MAX_VALUE : PointInTime.micros(at);
         List<PieceChoice> found =
-                having(cluster, client, path).stream()
-                        .filter(c -> c.piece().backupTime().micros() <= until)
-                        .toList();
+                staying(
+                        having(cluster, client, path).stream()
+                                .filter(c -> c.piece().backupTime().micros() <= until)
+                                .toList(),
+                        cluster::note);
         long now = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
         return found.stream()
                 .filter(c -> !c.lacks(path))
@@ -166,6 +169,17 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
                                                 : " until " + Text.time(Moment.of(until)))
                                         + ".",
                                 "See: holdfast pieces --client " + name + "."));
+    }
+
+    /** Those that nobody has expired; {@code all} come newest first. */
+    static List<PieceChoice> staying(List<PieceChoice> all, Consumer<String> note) {
+        if (!all.isEmpty() && all.getFirst().piece().ending()) {
+            note.accept(
+                    "Backup "
+                            + all.getFirst().piece().piece()
+                            + " is passed over: somebody has expired it. To take it all the same, name its id.");
+        }
+        return all.stream().filter(c -> !c.piece().ending()).toList();
     }
 
     /** This choice, with what was passed over for it; {@code all} come newest first. */

@@ -7,6 +7,8 @@ import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
+import io.holdfast.node.console.restore.BrowseStep;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -14,6 +16,10 @@ import org.junit.jupiter.api.Test;
 
 class PieceChoiceTest {
     private static PieceChoice choice(String path) {
+        return choice(path, "NORMAL");
+    }
+
+    private static PieceChoice choice(String path, String state) {
         return new PieceChoice(
                 new PieceView(
                         new UUID(1, 1),
@@ -30,7 +36,7 @@ class PieceChoiceTest {
                         "main",
                         Protection.DR_PROTECTED,
                         null,
-                        "NORMAL",
+                        state,
                         List.of(),
                         Map.of("sources", "/srv/a\n/srv/b")),
                 path);
@@ -57,5 +63,17 @@ class PieceChoiceTest {
         assertThat(PieceChoice.below("/", "/")).contains("");
         assertThat(PieceChoice.below("/etc", "/etcetera")).isEmpty();
         assertThat(PieceChoice.below("/etc", "/")).isEmpty();
+    }
+
+    @Test
+    void whatSomebodyHasExpiredIsNotTheNewestBackup() {
+        PieceChoice thiefs = choice("", "ENDING");
+        PieceChoice good = choice("");
+        List<String> notes = new ArrayList<>();
+
+        assertThat(PieceChoice.staying(List.of(thiefs, good), notes::add)).containsExactly(good);
+        assertThat(PieceChoice.staying(List.of(good, thiefs), notes::add)).containsExactly(good);
+        assertThat(notes).singleElement().asString().contains("passed over");
+        assertThat(BrowseStep.best(List.of(thiefs.piece(), good.piece()))).contains(good.piece());
     }
 }

@@ -77,4 +77,9 @@ public record PieceView(
     public List<String> lacks() {
         return optional.getOrDefault("lacks", "").lines().toList();
     }
+
+    /** Whether somebody has expired it by name, perhaps as a thief's, and can still take that back. */
+    public boolean ending() {
+        return state.equals("ENDING");
+    }
 }

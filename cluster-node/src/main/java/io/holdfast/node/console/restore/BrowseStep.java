@@ -9,6 +9,7 @@ import io.holdfast.node.api.Sizes;
 import io.holdfast.node.console.Links;
 import io.holdfast.node.console.Words;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -38,12 +39,13 @@ public record BrowseStep(
         @Nullable FoundView history,
         @Nullable ApiException error) {
 
-    /** Of backups, newest first: the first that has all its client's sources whole, or else the first. */
+    /** Of backups, newest first: the first that has all its client's sources whole, or else the first. One that is to expire comes last. */
     public static Optional<PieceView> best(List<PieceView> backups) {
         return backups.stream()
-                .filter(BrowseStep::isWhole)
-                .findFirst()
-                .or(() -> backups.stream().findFirst());
+                .sorted(
+                        Comparator.comparing(PieceView::ending)
+                                .thenComparing(backup -> !isWhole(backup)))
+                .findFirst();
     }
 
     /** Whether a backup has all its client's sources whole. */
