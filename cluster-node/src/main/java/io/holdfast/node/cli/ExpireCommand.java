@@ -2,6 +2,7 @@ package io.holdfast.node.cli;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ExpiryView;
+import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
 import java.util.List;
@@ -35,7 +36,7 @@ final class ExpireCommand extends ApiCommand {
             names = "--client",
             paramLabel = "CLIENT",
             description =
-                    "Also its pieces that the active site does not list, at most 1,000 at a time.")
+                    "Also its pieces that the active site does not list, at most 1,000 at a time. Each PIECE must be its own.")
     private @Nullable String client;
 
     @Mixin private Confirmation confirmation = new Confirmation();
@@ -49,6 +50,9 @@ final class ExpireCommand extends ApiCommand {
                     "See: holdfast expire --help");
         }
         List<UUID> pieces = typed.stream().map(id -> id.piece(cluster)).toList();
+        if (client != null) {
+            requireAllOf(client, pieces, cluster);
+        }
         String named = pieces.size() + (pieces.size() == 1 ? " data piece" : " data pieces");
         String what =
                 client == null
@@ -77,5 +81,18 @@ final class ExpireCommand extends ApiCommand {
                                 ? "Until then it can be taken back: holdfast undelete PIECE"
                                 : "Its bytes go with the collection; see: holdfast gc status"));
         return ExitCode.DONE;
+    }
+
+    private static void requireAllOf(String client, List<UUID> pieces, ClusterClient cluster) {
+        for (UUID id : pieces) {
+            PieceView piece = cluster.read(api -> api.piece(id));
+            if (!piece.clientName().equals(client) && !piece.client().toString().equals(client)) {
+                throw new ApiException(
+                        ApiException.Kind.USAGE,
+                        "Nothing expires: piece %s is of client %s, not of %s"
+                                .formatted(id, piece.clientName(), client),
+                        "See: holdfast pieces --client " + client);
+            }
+        }
     }
 }

@@ -997,6 +997,15 @@ class CommandTest {
     }
 
     @Test
+    void anotherClientsPieceDoesNotExpireWithAThiefs() throws IOException {
+        String piece = FakeNodeApi.PIECE.toString();
+        assertThat(asked("expire", piece, "--client", "lap7", "--yes", "--reason", "stolen").code())
+                .isEqualTo(ExitCode.USAGE);
+        assertThat(asked("expire", piece, "--client", "crit", "--yes", "--reason", "stolen").code())
+                .isZero();
+    }
+
+    @Test
     void whatIsToEndIsListedAndTakenBack() throws IOException {
         String piece = FakeNodeApi.PIECE.toString();
         assertThat(asked("expire", piece, "--yes").out()).contains("holdfast undelete PIECE");
