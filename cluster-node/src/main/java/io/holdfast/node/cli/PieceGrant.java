@@ -1,6 +1,7 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.node.init.Granting;
+import io.holdfast.standard.Resource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -29,6 +30,15 @@ final class PieceGrant {
             Output output)
             throws IOException {
         Optional<Granting> needed = cluster.read(api -> Granting.prepare(api, piece, reader));
+        if (needed.isPresent()
+                && ClientCommand.isRevoked(
+                        cluster,
+                        ClientCommand.named(cluster, Resource.Type.CLIENT, reader).toResource())) {
+            throw new Problem(
+                    ExitCode.REFUSED,
+                    "Client " + reader + " is revoked, and gets no key to another's backup.",
+                    "Name another client, or let its new machine join first.");
+        }
         needed.ifPresent(grant ->
                 output.note(
                         "Client "
