@@ -6,6 +6,7 @@ import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.Payer;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -25,6 +26,7 @@ public final class Share implements Payer {
     /** Steps of a walk that everybody's manifests of a day may take. */
     static final long FEW_STEPS = 1 << 20;
 
+    private static final SecureRandom RANDOM = new SecureRandom();
     private static final int WEEK = DAYS / 2;
     private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
     private static final long MOST_MARGIN_BYTES = 2L << 30;
@@ -48,6 +50,10 @@ public final class Share implements Payer {
     private long day;
     private long dayFrames;
     private long daySteps;
+
+    /** Today's bound, or 0. Taken once and a secret bit lower: the store's counts move with each frame that is new. */
+    private long mostSteps;
+
     private long othersDay;
 
     /** Of a sender that has sent nothing. Times are nanoseconds of any one clock. */
@@ -85,6 +91,7 @@ public final class Share implements Payer {
             day += passed * DAY_NANOS;
             dayFrames = 0;
             daySteps = 0;
+            mostSteps = 0;
         }
     }
 
@@ -129,11 +136,11 @@ public final class Share implements Payer {
                 frame.kind() == FrameKind.NODE
                         ? 8 + frame.children().size() + frame.totalBytes() / 512
                         : 0;
-        boolean fits =
-                daySteps + steps
-                        <= Math.max(
-                                FEW_STEPS,
-                                LongMath.saturatedAdd(usage.frames(), usage.freeFrames()));
+        if (mostSteps == 0) {
+            long places = LongMath.saturatedAdd(usage.frames(), usage.freeFrames());
+            mostSteps = Math.max(FEW_STEPS, places - (long) (RANDOM.nextDouble() * places / 100));
+        }
+        boolean fits = steps == 0 || daySteps + steps <= mostSteps;
         daySteps += fits ? steps : 0;
         return fits;
     }
@@ -245,7 +252,7 @@ public final class Share implements Payer {
     }
 
     /** As many as it has sent at all, but no more than a quarter; few are welcome every day. */
-    synchronized long leavesFrames(long all) {
+    public synchronized long leavesFrames(long all) {
         return dayFrames <= FEW_FRAMES ? 0 : Math.min(frames, all / 4);
     }
 }

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -152,5 +153,22 @@ class SharesTest {
         assertThat(new Share(1, before.saved()).fitsWalks(node, small)).isFalse();
         assertThat(new Share(Duration.ofDays(1).toNanos(), before.saved()).fitsWalks(node, small))
                 .isTrue();
+    }
+
+    @Test
+    void atTheEndOfItsStepsNoAnswerDependsOnAFrameThatAwaitsItsSync() {
+        var node = new Frame.Header(FrameKind.NODE, new UUID(0, 1), List.of(), 0, 100);
+        var chunk = new Frame.Header(FrameKind.DATA, new UUID(0, 1), List.of(), 0, 100);
+        LongFunction<ChunkStore.Usage> store =
+                free -> new ChunkStore.Usage(0, 0, 0, DISK, DISK, free);
+        Share share = new Share(0);
+        long nodes = 0;
+        while (share.fitsWalks(node, store.apply(8_000_000))) {
+            nodes++;
+        }
+
+        assertThat(nodes).isBetween(990_000L, 1_000_000L);
+        assertThat(share.fitsWalks(chunk, store.apply(7_000_000))).isTrue();
+        assertThat(share.fitsWalks(node, store.apply(9_000_000))).isFalse();
     }
 }
