@@ -1,5 +1,6 @@
 package io.holdfast.agent.storage;
 
+import com.google.common.math.LongMath;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.proto.v1.CommitPieceReply;
 import io.holdfast.agent.proto.v1.CommitPieceRequest;
@@ -334,6 +335,9 @@ public final class PoolClient implements Storage {
                 all.stream().mapToLong(StoreStatus::roomBytes).min().orElse(0) * all.size(),
                 all.stream().mapToLong(StoreStatus::spareBytes).min().orElse(0),
                 all.stream().mapToLong(StoreStatus::spareFrames).min().orElse(0),
+                LongMath.saturatedMultiply(
+                        all.stream().mapToLong(StoreStatus::freeFrames).min().orElse(0),
+                        (long) all.size()),
                 all.stream().mapToLong(StoreStatus::usualDayBytes).sum(),
                 all.stream()
                         .flatMap(member -> member.sentLately().entrySet().stream())

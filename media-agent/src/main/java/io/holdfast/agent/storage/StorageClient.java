@@ -383,6 +383,7 @@ public final class StorageClient implements Storage {
                     reply.getRoomBytes(),
                     reply.hasSpareBytes() ? reply.getSpareBytes() : Long.MAX_VALUE,
                     reply.hasSpareFrames() ? reply.getSpareFrames() : Long.MAX_VALUE,
+                    reply.hasFreeFrames() ? reply.getFreeFrames() : Long.MAX_VALUE,
                     reply.getUsualDayBytes(),
                     reply.getSentLatelyMap(),
                     reply.getBucketDiskBytes(),

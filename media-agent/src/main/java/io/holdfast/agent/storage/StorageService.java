@@ -492,6 +492,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         }
                         return reply.setStoreIncarnation(Wire.bytes(store.incarnation()))
                                 .setFrames(usage.frames())
+                                .setFreeFrames(usage.freeFrames())
                                 .setFrameBytes(usage.frameBytes())
                                 .setPacks(usage.packs())
                                 .setFreeBytes(usage.freeBytes())

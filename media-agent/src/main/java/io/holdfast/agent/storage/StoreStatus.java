@@ -16,6 +16,7 @@ import java.util.UUID;
  * @param roomBytes of the free bytes, those that the other site's storage may fill
  * @param spareBytes what each member of a pool has beyond the room that any client must leave; no bound where there is no pool
  * @param spareFrames the same of its index
+ * @param freeFrames that clients may still add to its index; no bound where an older program does not tell
  * @param usualDayBytes what its clients send on a usual day; 0 where that is not known
  * @param sentLately bytes within two days, by client id, of the few that have sent it most
  * @param bucketDiskBytes the smallest disk that has a bucket behind it; 0 where there is none
@@ -31,6 +32,7 @@ public record StoreStatus(
         long roomBytes,
         long spareBytes,
         long spareFrames,
+        long freeFrames,
         long usualDayBytes,
         Map<String, Long> sentLately,
         long bucketDiskBytes,

@@ -1,5 +1,6 @@
 package io.holdfast.replication.ship;
 
+import com.google.common.math.LongMath;
 import io.holdfast.agent.storage.Share;
 import io.holdfast.agent.storage.Shares;
 import io.holdfast.agent.storage.StoreStatus;
@@ -17,6 +18,8 @@ import java.util.function.LongSupplier;
  * stops early: a backlog leaves as much as it is long, up to the room that all clients need until a flood can be deleted, however long it
  * waits. In the rest, complete backups go on ({@link Overtaker}), each client with a share of its own. What a client
  * has lately sent to the peer itself counts for that share, so a failover gives it no second one.
+ *
+ * <p>The last tenth of the peer's index is shared out in the same way: a pool here can take more frames than one store there.
  *
  * <p>A pool at the active site gets only what its fullest member can spare. A client there may send one member's chunks to
  * another; they come here, and would go back to their owner at nobody's cost, into the room that is kept for the other clients.
@@ -40,6 +43,8 @@ final class PeerRoom {
 
     private long spareBytes;
     private long spareFrames;
+    private long freeFrames;
+    private long allFrames;
     private long diskBytes;
     private long usualThere;
     private Map<String, Long> sentThere = Map.of();
@@ -53,6 +58,7 @@ final class PeerRoom {
     private long logRest;
     private volatile Shares clients = new Shares(System::nanoTime, Instant.EPOCH);
     private volatile boolean logWaits;
+    private volatile boolean logWaitsForIndex;
     private volatile BooleanSupplier isPeerActive = () -> false;
 
     /** @param fresh how long it counts what the peer has told */
@@ -83,6 +89,8 @@ final class PeerRoom {
         roomBytes = peer.roomBytes();
         spareBytes = peer.spareBytes();
         spareFrames = peer.spareFrames();
+        freeFrames = peer.freeFrames();
+        allFrames = LongMath.saturatedAdd(peer.frames(), freeFrames);
         diskBytes = peer.diskBytes();
         usualThere = peer.usualDayBytes();
         sentThere = peer.sentLately();
@@ -108,14 +116,19 @@ final class PeerRoom {
         // An older program does not tell its disk.
         boolean fits = diskBytes == 0 || roomBytes - bytes >= leaves;
         fits &= spareBytes >= bytes && spareFrames > 0 || !isPeerActive.getAsBoolean();
+        long leavesFrames = Math.min(share.leavesFrames(allFrames), allFrames / 10);
+        boolean fitsIndex = leavesFrames == 0 || freeFrames > leavesFrames;
+        fits &= fitsIndex;
         if (fits) {
             share.sent(1, bytes);
             roomBytes -= bytes;
             spareBytes -= bytes;
             spareFrames--;
+            freeFrames--;
         }
         if (isLog) {
             logWaits = !fits;
+            logWaitsForIndex = !fitsIndex;
             logSent += fits ? bytes : 0;
             logRest = Math.max(0, logRest - (fits ? bytes : 0));
         }
@@ -144,6 +157,9 @@ final class PeerRoom {
 
     /** Why the log's order waits, for people; empty while it does not. */
     String complaint() {
+        if (logWaits && logWaitsForIndex) {
+            return "No space left in the other storage's index but for complete backups of clients that have sent little. Give its server more memory (-Xmx)";
+        }
         if (logWaits && isPeerActive.getAsBoolean()) {
             return "No space left at the active site but what is kept for its clients. Make room there";
         }

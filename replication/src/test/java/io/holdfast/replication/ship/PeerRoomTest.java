@@ -19,6 +19,7 @@ class PeerRoomTest {
     private long nanos;
     private final PeerRoom room = new PeerRoom(Duration.ofSeconds(10), () -> nanos);
     private long free = 800;
+    private long freeFrames = Long.MAX_VALUE;
     private long usualThere;
     private long bucketDisk;
     private Map<String, Long> sentThere = Map.of();
@@ -38,6 +39,7 @@ class PeerRoomTest {
                         bytes,
                         all,
                         all,
+                        freeFrames,
                         usualThere * UNIT,
                         sentThere,
                         bucketDisk,
@@ -110,5 +112,24 @@ class PeerRoomTest {
 
         assertThat(clients.mostManifestBytes(0)).isEqualTo(DISK / 8);
         assertThat(clients.mostManifestBytes(DISK / 2)).isEqualTo(DISK / 16);
+    }
+
+    private long tiny(UUID sender) {
+        long sent = 0;
+        while (sent < 5_000_000 && room.take(sender, 0)) {
+            sent++;
+        }
+        return sent;
+    }
+
+    @Test
+    void aFloodOfTinyChunksLeavesRoomInThePeersIndex() {
+        freeFrames = 2_000_000;
+        aDay(PeerRoom.LOG, 0);
+
+        assertThat(tiny(PeerRoom.LOG)).isEqualTo(1_800_000);
+        assertThat(room.complaint()).contains("index", "-Xmx");
+        assertThat(tiny(new UUID(6, 6))).as("his own backup, which overtakes").isEqualTo(100_000);
+        assertThat(room.take(new UUID(7, 7), UNIT)).isTrue();
     }
 }
