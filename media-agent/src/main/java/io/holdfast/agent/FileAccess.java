@@ -40,6 +40,15 @@ public final class FileAccess {
         }
     }
 
+    /** What a shell means by {@code ~}: {@code $HOME}, and else this user's home folder. */
+    public static Path home() {
+        String named = System.getenv("HOME");
+        return Path.of(
+                named != null && named.startsWith("/")
+                        ? named
+                        : System.getProperty("user.home", "."));
+    }
+
     /** Whether this process runs as root. */
     public static boolean isRoot() {
         return "root".equals(System.getProperty("user.name"));

@@ -41,7 +41,7 @@ final class CommonOptions {
 
     /** The folder whose context needs no naming. */
     static Path usualFolder() {
-        return Path.of(System.getProperty("user.home", "."), ".config/holdfast");
+        return FileAccess.home().resolve(".config/holdfast");
     }
 
     /** What to type first with a new context. */

@@ -68,15 +68,22 @@ class ClosedFilesTest {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx256m",
                         "-Duser.name=" + user,
-                        "-Duser.home=/nonexistent",
                         "-cp",
                         System.getProperty("java.class.path"),
                         HoldfastCommand.class.getName()));
         command.addAll(List.of(args));
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        builder.environment().put("HOME", "/nonexistent");
+        builder.environment().remove("HOLDFAST_CONTEXT");
+        Process process = builder.start();
         process.getOutputStream().close();
         String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         return new Result(process.waitFor(), said);
+    }
+
+    @Test
+    void theUsualContextIsLookedForWhereTheShellHasItsHome() throws Exception {
+        assertThat(as("ada", "status").said()).contains("/nonexistent/.config/holdfast");
     }
 
     private static Result whileClosed(Path folder, String... args) throws Exception {

@@ -133,7 +133,7 @@ public final class AgentJoin {
         }
         return FileAccess.isRoot()
                 ? AgentStart.OF_UNITS
-                : Path.of(System.getProperty("user.home", "."), ".local/state/holdfast-agent");
+                : FileAccess.home().resolve(".local/state/holdfast-agent");
     }
 
     /** What an operator seals for an agent. */
