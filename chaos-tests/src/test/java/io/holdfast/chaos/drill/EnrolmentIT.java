@@ -112,9 +112,11 @@ class EnrolmentIT {
 
         // After a theft, the same machine gets new keys, and its agent is started anew.
         ask("client revoke db1 --yes");
+        assertThat(ask("client list").findValuesAsText("revoked")).containsOnlyOnce("true");
         assertThat(say("client enrol db1 --site dr --context " + context + passphrase).exit())
                 .isEqualTo(3);
         paste(ask("client enrol db1" + passphrase).findValue("join").get(1), "stand-in", 0);
+        assertThat(ask("client list").findValuesAsText("revoked")).containsOnly("false");
         ask("backup db1 --wait-for local");
         ask("invitation withdraw client/db1/local");
         assertThat(ask("invitation list").findValuesAsText("invitation"))

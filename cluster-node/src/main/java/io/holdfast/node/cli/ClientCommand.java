@@ -20,7 +20,6 @@ import io.holdfast.standard.Uuid7;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -341,12 +340,10 @@ final class ClientCommand {
 
     /** Whether a client was revoked, and none of its agents has joined since. */
     static boolean isRevoked(ClusterClient cluster, Resource client) {
-        Optional<Instant> revoked =
-                Revoking.known(cluster).until(PeerIdentity.AGENT + "/" + client.id());
-        return revoked.isPresent()
-                && BOTH.stream()
-                        .flatMap(site -> RecordedKey.of(client, site).stream())
-                        .noneMatch(key -> key.since().isAfter(revoked.get()));
+        return Revoking.known(cluster)
+                .until(PeerIdentity.AGENT + "/" + client.id())
+                .filter(until -> RecordedKey.areEnded(client, until))
+                .isPresent();
     }
 
     private static Problem missing(Resource.Type type, String name) {
@@ -539,7 +536,8 @@ final class ClientCommand {
             @Nullable String idle,
             ClientView.@Nullable Rpo rpo,
             ClientView.@Nullable Rto rto,
-            ClientView.@Nullable Quota quota) {
+            ClientView.@Nullable Quota quota,
+            boolean revoked) {
         ClientView view() {
             return new ClientView(
                     client.id(),
@@ -550,7 +548,7 @@ final class ClientCommand {
                     rpo,
                     rto,
                     quota,
-                    ClientView.Facts.of(ClientResource.of(client.toResource())));
+                    ClientView.Facts.of(ClientResource.of(client.toResource()), revoked));
         }
 
         static Listed of(ResourceView client, Optional<ClientView> backups) {
@@ -561,7 +559,8 @@ final class ClientCommand {
                     backups.map(ClientView::idle).orElse(null),
                     backups.map(ClientView::rpo).orElse(null),
                     backups.map(ClientView::rto).orElse(null),
-                    backups.map(ClientView::quota).orElse(null));
+                    backups.map(ClientView::quota).orElse(null),
+                    backups.map(ClientView::facts).filter(ClientView.Facts::revoked).isPresent());
         }
     }
 
@@ -626,7 +625,7 @@ final class ClientCommand {
             for (ClientView listed : clients) {
                 ClientView.Facts client = Objects.requireNonNull(listed.facts());
                 table.row(
-                        listed.name(),
+                        listed.name() + (client.revoked() ? " (revoked)" : ""),
                         listed.lastBackup() == null ? "never" : Text.time(listed.lastBackup()),
                         listed.nextBackup() == null ? "none" : Text.time(listed.nextBackup()),
                         listed.rpo() == null ? "-" : rpo(listed.rpo()),

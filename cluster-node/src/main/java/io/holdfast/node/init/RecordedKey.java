@@ -62,6 +62,13 @@ public record RecordedKey(Instant since, PublicKey key) {
                 .toList();
     }
 
+    /** Whether a revocation until that time has ended the keys of all agents of a client, and none has joined since. */
+    public static boolean areEnded(Resource client, Instant revokedUntil) {
+        return Stream.of(Site.values())
+                .flatMap(site -> of(client, site).stream())
+                .noneMatch(key -> key.since().isAfter(revokedUntil));
+    }
+
     /** The field's value. */
     public String print() {
         return since + " " + Base64.getEncoder().encodeToString(key.getEncoded());

@@ -4,6 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.init.RecordedKey;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.Quota;
 import io.holdfast.node.jobs.RecoveryPoint;
@@ -14,10 +15,12 @@ import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
 import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.node.view.Needs.Run;
+import io.holdfast.replication.state.Awaited;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.ReplState;
+import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TimeSpan;
 import io.holdfast.standard.Uuid7;
@@ -25,6 +28,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -257,6 +261,7 @@ public final class ScheduledBackups {
         Map<UUID, RecoveryTime> times = RecoveryTime.all(lookup);
         Function<UUID, Optional<Long>> restorable = restorable(lookup.state(), now);
         Turns turns = new Turns(lookup, now);
+        Set<UUID> revoked = revoked(lookup.state());
         return lookup.clients().stream()
                 .map(c ->
                         client(
@@ -266,8 +271,27 @@ public final class ScheduledBackups {
                                 restorable.apply(c.id()),
                                 Optional.ofNullable(points.get(c.id())),
                                 Optional.ofNullable(times.get(c.id())),
+                                revoked.contains(c.id()),
                                 now))
                 .toList();
+    }
+
+    /** The clients that were revoked, and of which no agent has joined since. */
+    private static Set<UUID> revoked(ClusterState state) {
+        Set<UUID> revoked = new HashSet<>();
+        new Awaited(state)
+                .revokedUntil()
+                .forEach((id, second) -> {
+                    Instant until = Instant.ofEpochSecond(second);
+                    try {
+                        state.resource(id)
+                                .filter(client -> RecordedKey.areEnded(client.resource(), until))
+                                .ifPresent(_ -> revoked.add(id));
+                    } catch (FormatException e) {
+                        revoked.add(id); // nobody can prove such a key
+                    }
+                });
+        return revoked;
     }
 
     private static ClientView.Rpo rpo(RecoveryPoint point, Instant now) {
@@ -296,6 +320,7 @@ public final class ScheduledBackups {
             Optional<Long> lastMicros,
             Optional<RecoveryPoint> point,
             Optional<RecoveryTime> time,
+            boolean revoked,
             Instant now) {
         Optional<String> unbacked =
                 RecordView.unbacked(client.view(), lookup.state().epoch().site());
@@ -316,7 +341,7 @@ public final class ScheduledBackups {
                 point.map(p -> rpo(p, now)).orElse(null),
                 time.map(ScheduledBackups::rto).orElse(null),
                 quota(lookup, client, now).orElse(null),
-                ClientView.Facts.of(client.view()));
+                ClientView.Facts.of(client.view(), revoked));
     }
 
     private static Optional<ClientView.Quota> quota(RecordView lookup, Client client, Instant now) {

@@ -60,6 +60,7 @@ public record ClientView(
      *
      * @param sources with commas between them; {@code retired} for a client that is backed up no more
      * @param drAddress absent when it has none
+     * @param revoked whether it was revoked, and none of its agents has joined since
      */
     public record Facts(
             String group,
@@ -67,16 +68,18 @@ public record ClientView(
             String address,
             @Nullable String drAddress,
             boolean critical,
-            String owner) {
+            String owner,
+            boolean revoked) {
         /** Those of a client. */
-        public static Facts of(ClientResource client) {
+        public static Facts of(ClientResource client, boolean revoked) {
             return new Facts(
                     client.group(),
                     client.retired() ? "retired" : String.join(", ", client.sources()),
                     client.address().toString(),
                     client.drAddress().map(Endpoint::toString).orElse(null),
                     client.critical(),
-                    client.owner());
+                    client.owner(),
+                    revoked);
         }
     }
 
