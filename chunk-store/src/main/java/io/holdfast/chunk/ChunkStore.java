@@ -59,7 +59,7 @@ public interface ChunkStore extends AutoCloseable {
     ClientView.Frames frames(UUID session);
 
     /**
-     * As {@link #frames}; but where the store knows another one with the same frames, what turns out to be
+     * As {@link #frames}, for a client: manifests may be read from copies, which say nothing of damage in the log. And where the store knows another one with the same frames, what turns out to be
      * damaged here is put back from there, and the session goes on. Not for a rehearsal: on the day that it
      * plays, there is no other one.
      *

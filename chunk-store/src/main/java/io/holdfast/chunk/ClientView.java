@@ -75,6 +75,9 @@ public final class ClientView {
         /** Says that these will be read next: a store that has to fetch them does so with one question. */
         default void ahead(List<ChunkId> ids) {}
 
+        /** Takes a secret time, which hides one read of the index from the disk. Called before each answer to a client. */
+        default void blur() {}
+
         /** Changes whenever a frame was found damaged or was removed. */
         long generation();
 
@@ -121,6 +124,11 @@ public final class ClientView {
         @Override
         public void ahead(List<ChunkId> ids) {
             lent.ahead(ids);
+        }
+
+        @Override
+        public void blur() {
+            lent.blur();
         }
 
         @Override

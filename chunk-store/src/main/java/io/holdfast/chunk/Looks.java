@@ -85,6 +85,7 @@ final class Looks implements AutoCloseable {
     /** Waits; also after a walk that has failed, which a client can bring about. */
     @Override
     public void close() {
+        frames.blur();
         if (owed > 0) {
             pace.waitUntil().accept(pace.clock().getAsLong() + owed);
         }

@@ -157,7 +157,7 @@ public final class Mender {
     private void putBack(UUID session, ChunkId id, byte[] frame, Payer payer) throws IOException {
         requireRoom(id, payer);
         if (!wasHere(id)) {
-            payer.sent(1, frame.length);
+            payer.sent(1, Frame.room(frame));
         }
         if (isPiece(frame)) {
             store.frames(session).appendPiece(frame);

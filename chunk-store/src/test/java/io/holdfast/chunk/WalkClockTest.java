@@ -28,6 +28,7 @@ class WalkClockTest {
     private final List<ChunkId> noNodes = new ArrayList<>();
     private long now;
     private long waited;
+    private int blurs;
     private final ClientView.Frames frames =
             new ClientView.LentOn(store.frames(Samples.SESSION)) {
                 @Override
@@ -36,6 +37,11 @@ class WalkClockTest {
                     looked.add(id);
                     now += number < 0 ? 200 : 230;
                     return number;
+                }
+
+                @Override
+                public void blur() {
+                    blurs++;
                 }
 
                 @Override
@@ -96,6 +102,17 @@ class WalkClockTest {
     private List<ChunkId> prove(Reference root, boolean owns) throws IOException {
         var question = new ShareProof.Question(_ -> owns, Samples.SESSION, new BitSet());
         return view.prove(root.id(), question).missing();
+    }
+
+    @Test
+    void everyAnswerAboutAGuessIsBlurred() throws Exception {
+        List<ChunkId> guess = guess(true);
+        Reference root = naming(guess);
+        view.missing(guess);
+        view.add(Samples.CLIENT, guess);
+        view.commit(Samples.piece(root).frame());
+        prove(root, true);
+        assertThat(blurs).isEqualTo(4);
     }
 
     @Test

@@ -200,6 +200,11 @@ final class BucketPackHome implements PackHome {
                 local::readNode, at, new byte[PackFormat.RECORD_BYTES], new byte[at.frameBytes()]);
     }
 
+    @Override
+    public boolean isOnDisk(int pack, long offset, int length) throws IOException {
+        return isHere(maps.of(pack), offset, length);
+    }
+
     private static boolean isHere(PackMap map, long offset, int length) {
         return !map.isInBucket() || map.here.bytes(offset, offset + length) == length;
     }

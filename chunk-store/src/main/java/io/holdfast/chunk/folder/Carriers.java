@@ -2,6 +2,8 @@ package io.holdfast.chunk.folder;
 
 import java.io.IOException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Leaves half of the carriers of virtual threads free of reads from packs. A virtual thread keeps its carrier while it waits for a disk.
@@ -16,7 +18,20 @@ final class Carriers {
 
     private static final Semaphore FOR_DISKS = new Semaphore(Math.max(1, ALL / 2), true);
 
+    private static final long SEEK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
     private Carriers() {}
+
+    /**
+     * Lets other virtual threads have the carrier, after a look into mapped memory that took so long that it has waited for a disk.
+     * Most such looks wait for none, and must not queue behind reads.
+     */
+    static void giveWayAfter(long nanos) {
+        if (nanos >= SEEK_NANOS && Thread.currentThread().isVirtual()) {
+            // Parks: after a yield, the readers of one carrier could go on taking turns.
+            LockSupport.parkNanos(SEEK_NANOS / 10);
+        }
+    }
 
     /** Waits for a disk, and for nothing else. */
     interface Read {

@@ -8,6 +8,7 @@ import io.holdfast.chunk.folder.FrameTable.IdWords;
 import io.holdfast.chunk.folder.FrameTable.Row;
 import io.holdfast.chunk.folder.RunFile.Listing;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -33,6 +34,8 @@ import org.jspecify.annotations.Nullable;
 final class ChunkIndex {
     /** What a frame costs at most in the heap: its bits here, and in the sets of a mark, a sweep and a verification. */
     private static final int MOST_BYTES_EACH = 2;
+
+    private static final SecureRandom RANDOM = new SecureRandom();
 
     private final IndexTables tables;
     private final RunFolder folder;
@@ -334,6 +337,16 @@ final class ChunkIndex {
         return tables.find(IdWords.of(id), true, n -> !gone(n));
     }
 
+    /**
+     * Looks for a secret number of ids that nobody has, 16 on average. A client can have the ids of its own run in the page cache, and then
+     * see by one read from the disk that a guess stands in another. These looks read the disk just as often as that one would.
+     */
+    void blur() {
+        for (int i = Long.bitCount(RANDOM.nextLong() & RANDOM.nextLong()); i > 0; i--) {
+            var _ = tables.find(new IdWords(RANDOM.nextLong(), 0, 0, 0), true, _ -> true);
+        }
+    }
+
     /** False for most ids that are no NODE here, and never for one that is. Looks at no chunk. */
     boolean mayBeNode(ChunkId id) {
         NodeFilter filter = nodes;
@@ -397,9 +410,9 @@ final class ChunkIndex {
                 .orElseGet(() -> Row.none(pack(number)));
     }
 
-    /** Kind of the frame with this number, as {@link #get} has it. */
+    /** Kind of the frame with this number, as {@link #get} has it. Does not read the row of a chunk ({@link RunFile} says why). */
     FrameKind kind(int number) {
-        return row(number).kind();
+        return tables.kind(number).orElseGet(() -> row(number).kind());
     }
 
     /** Length of the frame with this number, as {@link #get} has it. */

@@ -27,6 +27,7 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -47,6 +48,7 @@ import org.jspecify.annotations.Nullable;
  * packs/0000000001.pack     header, then frames ({@link PackFormat})
  * packs/0000000001.idx      what is in it ({@link PackIndexFile}); written when the pack is sealed
  * index/A-B.run             where each id stands ({@link RunFile}); made from those, and may be deleted
+ * nodes/0000000001.nodes    a pack's manifests once more, for clients to read ({@link NodeCopies}); may be deleted
  * BUCKET                    where sealed packs go, if not on the disk ({@link BucketStore})
  * </pre>
  *
@@ -104,7 +106,9 @@ public final class FolderChunkStore implements CollectedStore {
     /** How the names begin of the files in a store's folder in which its node keeps the cluster's record. */
     public static final String RECORD = "RECORD";
 
-    private final Path folder;
+    /** How long one {@link #checkPacks} goes on making copies of nodes. */
+    private static final Duration COPYING = Duration.ofSeconds(10);
+
     private final PackHome home;
     private final UUID incarnation;
     private final List<Finding> findings;
@@ -113,6 +117,8 @@ public final class FolderChunkStore implements CollectedStore {
     private final ClosureProof proof = new ClosureProof();
     private final FolderCollector collector;
     private final Repeated repeated;
+    private final NodeCopies copies;
+    private final FrameReader reader;
     private final PackWriter writer;
     private final Optional<BucketMover> mover;
 
@@ -210,7 +216,6 @@ public final class FolderChunkStore implements CollectedStore {
     private FolderChunkStore(
             Path folder, PackHome home, Options options, Disk disk, StoreLock storeLock)
             throws IOException {
-        this.folder = folder;
         this.home = home;
         this.fileStore = Files.getFileStore(folder);
         FolderLoader found = FolderLoader.look(folder, home);
@@ -218,8 +223,11 @@ public final class FolderChunkStore implements CollectedStore {
         RunFolder runs = new RunFolder(folder, incarnation, disk, news);
         this.index = new ChunkIndex(runs, home, options.runFrames());
         this.repeated = new Repeated(folder);
+        this.copies = new NodeCopies(folder, home, news);
+        this.reader = new FrameReader(folder, index, home, copies, proof);
         this.collector =
-                new FolderCollector(index, proof, this::read, folder, home, options.collection());
+                new FolderCollector(
+                        index, proof, this::read, folder, home, copies, options.collection());
         if (!found.hasStoreFile()) {
             StoreFile.write(disk, folder, incarnation);
         }
@@ -234,6 +242,7 @@ public final class FolderChunkStore implements CollectedStore {
                         index,
                         collector,
                         repeated,
+                        copies,
                         storeLock);
         this.mover =
                 home instanceof BucketPackHome sent
@@ -243,19 +252,21 @@ public final class FolderChunkStore implements CollectedStore {
                                         disk,
                                         sent,
                                         writer,
+                                        copies,
                                         new PieceLocks(index, this::read, home)))
                         : Optional.empty();
         try {
             writer.recover(found);
         } catch (IOException | RuntimeException e) {
             index.close();
+            copies.close();
             throw e;
         }
         this.findings = found.findings();
     }
 
     /**
-     * Says who is told, from any thread, when a run of the index is made again or cannot be written. That loses nothing,
+     * Says who is told, from any thread, when a run of the index, or a file of copied nodes, is made again or cannot be written. That loses nothing,
      * but speaks of the disk. What has happened since opening is told at once.
      */
     public void tellOfIndex(Consumer<String> listener) {
@@ -326,6 +337,10 @@ public final class FolderChunkStore implements CollectedStore {
     public void checkPacks() throws IOException {
         writer.checkOpenPacks();
         home.refresh();
+        copies.refresh();
+        Usage usage = usage();
+        long room = usage.freeBytes() - 2 * usage.reservedBytes();
+        long copyingEnds = System.nanoTime() + COPYING.toNanos();
         int end = index.durable();
         for (int first = 0; first < end; ) {
             int pack = index.pack(first);
@@ -334,6 +349,9 @@ public final class FolderChunkStore implements CollectedStore {
                 if (index.markDamaged(n)) {
                     proof.forget();
                 }
+            }
+            if (System.nanoTime() - copyingEnds < 0) {
+                room -= copies.make(pack, room);
             }
             first = next;
         }
@@ -371,7 +389,8 @@ public final class FolderChunkStore implements CollectedStore {
     @Override
     public ClientView.Frames mendedFrames(UUID session, Payer payer) {
         Mender with = mender;
-        return with == null ? frames(session) : new MendedFrames(frames(session), with, payer);
+        View view = new ViewOfCopies(session);
+        return with == null ? view : new MendedFrames(view, with, payer);
     }
 
     /** Says who puts back what {@link #mendedFrames} find damaged. */
@@ -440,41 +459,7 @@ public final class FolderChunkStore implements CollectedStore {
 
     @Override
     public byte[] read(ChunkId id) throws IOException {
-        ChunkIndex.Located at = index.locate(id);
-        if (at == null) {
-            throw new StoreException.Missing("Chunk " + id + " is not in store " + folder);
-        }
-        if (at.damaged()) {
-            throw damaged(at, "its bytes were found damaged before");
-        }
-        byte[] record = new byte[PackFormat.RECORD_BYTES];
-        byte[] frame = new byte[at.frameBytes()];
-        try {
-            home.read(at, record, frame);
-        } catch (IOException e) {
-            if (PackHome.isLost(e)) {
-                throw damaged(at, "the pack " + e.getMessage());
-            }
-            throw new StoreException.Failed(
-                    "Could not read chunk %s from %s at offset %d: %s"
-                            .formatted(id, home.packName(at.pack()), at.offset(), e.getMessage()),
-                    e);
-        }
-        if (PackFormat.frameBytes(record, 0) != frame.length) {
-            throw damaged(at, "the record header before it is damaged");
-        }
-        if (!Frame.id(frame).equals(id)) {
-            throw damaged(at, "its bytes have another id");
-        }
-        return frame;
-    }
-
-    private StoreException.Corrupt damaged(ChunkIndex.Located at, String why) {
-        var _ = index.markDamaged(at.number());
-        proof.forget();
-        return new StoreException.Corrupt(
-                "Chunk %s in %s at offset %d is damaged: %s. Send it again or repair it from the other site"
-                        .formatted(at.id(), home.packName(at.pack()), at.offset(), why));
+        return reader.read(id);
     }
 
     @Override
@@ -604,7 +589,7 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     /** The durable, undamaged frames. One that was put back has the number that it had before. */
-    private final class View implements ClientView.Frames {
+    private class View implements ClientView.Frames {
         private final UUID session;
 
         View(UUID session) {
@@ -676,6 +661,23 @@ public final class FolderChunkStore implements CollectedStore {
         @Override
         public FrameKind kind(int number) {
             return index.kind(number);
+        }
+    }
+
+    /** For a client, whose clock is not to tell it where frames stand in the log. */
+    private final class ViewOfCopies extends View {
+        ViewOfCopies(UUID session) {
+            super(session);
+        }
+
+        @Override
+        public byte[] read(ChunkId id) throws IOException {
+            return reader.readForClient(id);
+        }
+
+        @Override
+        public void blur() {
+            index.blur();
         }
     }
 }

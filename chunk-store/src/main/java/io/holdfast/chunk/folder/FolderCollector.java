@@ -72,6 +72,7 @@ final class FolderCollector {
     private final Reader reader;
     private final Path folder;
     private final PackHome home;
+    private final NodeCopies copies;
     private final Fossils fossils = new Fossils();
     private final Set<UUID> sessions = new HashSet<>();
 
@@ -98,12 +99,14 @@ final class FolderCollector {
             Reader reader,
             Path folder,
             PackHome home,
+            NodeCopies copies,
             GcState.Config config) {
         this.index = index;
         this.proof = proof;
         this.reader = reader;
         this.folder = folder;
         this.home = home;
+        this.copies = copies;
         this.state = GcState.fresh(config, new Epoch(0, Site.LOCAL));
     }
 
@@ -434,6 +437,7 @@ final class FolderCollector {
                     leaving.clear(first, last + 1);
                 }
                 rewritten.add(index.pack(last));
+                copies.shrink(rewritten.getLast());
                 last = gone.previousSetBit(first - 1);
             }
         } finally {

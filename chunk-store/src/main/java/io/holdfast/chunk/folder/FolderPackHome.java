@@ -31,7 +31,7 @@ final class FolderPackHome implements PackHome {
     FolderPackHome(Path folder, Disk disk) {
         this.packs = folder.resolve(PACKS);
         this.disk = disk;
-        this.readers = new PackReaders(packs);
+        this.readers = new PackReaders(pack -> packs.resolve(PackFormat.packName(pack)));
         this.nodes = new ReadAround(readers::read, System::nanoTime, new SecureRandom());
     }
 

@@ -15,6 +15,11 @@ interface FrameTable extends AutoCloseable {
     /** A row by its place. @throws Rotten */
     Row row(int place);
 
+    /** The kind of a row; reads nothing from the disk for DATA. @throws Rotten */
+    default FrameKind kind(int place) {
+        return row(place).kind();
+    }
+
     /** The last place before {@code end} whose row has this key and is not damaged; -1 for none. @throws Rotten */
     int find(IdWords key, int end);
 

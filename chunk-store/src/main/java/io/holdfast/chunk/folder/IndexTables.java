@@ -1,5 +1,6 @@
 package io.holdfast.chunk.folder;
 
+import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.folder.FrameTable.IdWords;
 import io.holdfast.chunk.folder.FrameTable.Rotten;
@@ -15,6 +16,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
@@ -177,13 +179,15 @@ final class IndexTables {
      * The highest number whose row has this key and is not damaged, and that passes a test; -1 for none.
      *
      * @param evenly to do the same work whether and wherever there is such a row: every table is asked, and one run reads
-     *     a row even if none has the key. Else a stranger would hear from the disk what the store holds
+     *     an id even if none has the key. Else a stranger would hear from the disk what the store holds
      */
     int find(IdWords key, boolean evenly, IntPredicate test) {
+        long began = System.nanoTime();
         int found = Integer.MAX_VALUE;
         do {
             found = find(key, evenly, found);
         } while (found >= 0 && !test.test(found));
+        Carriers.giveWayAfter(System.nanoTime() - began);
         return found;
     }
 
@@ -237,12 +241,22 @@ final class IndexTables {
 
     /** The row of a number; empty when a sweep has removed the frame and its row is gone as well. */
     Optional<Row> row(int number) {
+        return ofRow(number, FrameTable::row);
+    }
+
+    /** The kind in that row; reads nothing from the disk for DATA. */
+    Optional<FrameKind> kind(int number) {
+        return ofRow(number, FrameTable::kind);
+    }
+
+    private <T> Optional<T> ofRow(int number, BiFunction<FrameTable, Integer, T> atPlace) {
         return ask(
                 number,
                 part ->
                         part.numbering.isGap(number)
                                 ? Optional.empty()
-                                : Optional.of(part.table.row(part.numbering.place(number))));
+                                : Optional.of(
+                                        atPlace.apply(part.table, part.numbering.place(number))));
     }
 
     /** The first of the numbers {@code [from, to)} of one pack whose frame ends after an offset; {@code to} for none. */

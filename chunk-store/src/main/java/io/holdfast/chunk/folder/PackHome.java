@@ -72,6 +72,11 @@ interface PackHome extends Closeable {
         return false;
     }
 
+    /** Whether so many bytes from an offset on are to stay on the disk, for now. */
+    default boolean isOnDisk(int pack, long offset, int length) throws IOException {
+        return true;
+    }
+
     /** Lets go of what {@link #read} keeps open, so that later reads see the packs that are there now. */
     void refresh() throws IOException;
 

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.IntFunction;
 
 /**
  * Positioned reads from packs, with a bounded number of open files. Thread-safe. An interrupt of a
@@ -19,16 +20,17 @@ import java.util.Map;
 final class PackReaders implements Closeable {
     private static final int MAX_OPEN = 128;
 
-    private final Path packs;
+    private final IntFunction<Path> files;
     private final Map<Integer, FileChannel> open = new LinkedHashMap<>(16, 0.75f, true);
     private boolean closed;
 
-    PackReaders(Path packs) {
-        this.packs = packs;
+    /** @param files by the number of a pack */
+    PackReaders(IntFunction<Path> files) {
+        this.files = files;
     }
 
     Path path(int pack) {
-        return packs.resolve(PackFormat.packName(pack));
+        return files.apply(pack);
     }
 
     /** Fills {@code target} from {@code offset} on. @throws EOFException when the pack is shorter */
@@ -63,7 +65,7 @@ final class PackReaders implements Closeable {
 
     private synchronized FileChannel channel(int pack) throws IOException {
         if (closed) {
-            throw new IOException("The store in " + packs.getParent() + " is closed");
+            throw new IOException("The store of " + path(pack) + " is closed");
         }
         FileChannel channel = open.get(pack);
         if (channel == null) {

@@ -87,6 +87,7 @@ final class PackWriter {
     private final ChunkIndex index;
     private final FolderCollector collector;
     private final Repeated repeated;
+    private final NodeCopies copies;
     private final StoreLock storeLock;
 
     /** Guards everything below, and the tail file's writes. */
@@ -113,6 +114,7 @@ final class PackWriter {
             ChunkIndex index,
             FolderCollector collector,
             Repeated repeated,
+            NodeCopies copies,
             StoreLock storeLock) {
         this.folder = folder;
         this.home = home;
@@ -121,6 +123,7 @@ final class PackWriter {
         this.index = index;
         this.collector = collector;
         this.repeated = repeated;
+        this.copies = copies;
         this.storeLock = storeLock;
     }
 
@@ -172,6 +175,7 @@ final class PackWriter {
             file.close();
             throw e;
         }
+        copies.begin(pack.sequence(), pack.entries());
         if (keep) {
             tail = open;
         } else {
@@ -211,6 +215,9 @@ final class PackWriter {
             int damaged = index.damaged(id);
             write(pack, id, frame, offset, length);
             pack.end = at + (long) length;
+            if (kind != FrameKind.DATA) {
+                copies.add(pack.sequence, at, frame, offset, length);
+            }
             int number = index.add(pack.sequence, entry, damaged);
             pack.entries.add(entry);
             var _ = collector.pin(session, number);
@@ -264,6 +271,7 @@ final class PackWriter {
         }
         lastSequence = sequence;
         packCount++;
+        copies.begin(sequence, List.of());
         OpenPack begun = new OpenPack(sequence, name, file, List.of(), PackFormat.HEADER_BYTES, 0);
         tail = begun;
         return begun;
@@ -412,6 +420,7 @@ final class PackWriter {
 
     private void writeIndex(OpenPack pack) throws IOException {
         byte[] bytes = PackIndexFile.write(incarnation, pack.sequence, pack.end, pack.entries);
+        copies.seal(pack.sequence);
         home.seal(pack.sequence, bytes);
         long digest = PackIndexFile.digest(bytes);
         index.sealed(RunFile.Listing.of(pack.sequence, pack.entries, pack.end, pack.end, digest));
@@ -604,6 +613,7 @@ final class PackWriter {
             closeQuietly(tail.file);
         }
         index.close();
+        closeQuietly(copies);
         home.close();
         repeated.close();
         storeLock.close();

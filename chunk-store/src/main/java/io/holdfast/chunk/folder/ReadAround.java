@@ -12,7 +12,7 @@ import java.util.random.RandomGenerator;
  *
  * @param clock in nanoseconds
  * @param random says where each megabyte begins. At fixed places they would be a ruler, by which a client measures how much room
- *     its guess at another's file has taken before its nodes
+ *     its guess at another's file has taken before its nodes, while a pack lacks its {@link NodeCopies}
  */
 record ReadAround(Packs packs, LongSupplier clock, RandomGenerator random) {
     static final int WINDOW_BYTES = 1 << 20;

@@ -206,7 +206,8 @@ class BucketStoreTest {
             }
         }
         long before = requests();
-        mover().makeRoom(5_000_000, 5_000_000);
+        mover().makeRoom(9_000_000, 9_000_000); // they stand there twice
+        assertThat(copiedBytes()).isGreaterThan(2_000_000);
         assertWhole(store, junk);
         assertThat(requests()).as("while there is room").isEqualTo(before);
 
@@ -216,12 +217,20 @@ class BucketStoreTest {
 
         mover().makeRoom(1_000_000, 1_000_000);
         reopen();
+        store.checkPacks();
+        assertThat(copiedBytes()).isLessThan(100_000);
 
         before = requests();
         assertWhole(store, first.subList(30, first.size()));
         assertThat(requests()).as("for honest manifests").isEqualTo(before);
         assertWhole(store, junk);
         assertThat(requests()).isGreaterThanOrEqualTo(before + junk.size());
+    }
+
+    private long copiedBytes() throws IOException {
+        try (var files = Files.list(folder.resolve(NodeCopies.NAME))) {
+            return files.mapToLong(file -> file.toFile().length()).sum();
+        }
     }
 
     @Test

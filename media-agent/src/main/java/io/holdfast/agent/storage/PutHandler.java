@@ -143,7 +143,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
         long bytes = 0;
         for (int i = 0; i < frames.count(); i++) {
             frameBytes += frames.length(i);
-            bytes += Math.max(LEAST_BYTES, frames.length(i));
+            bytes += Math.max(LEAST_BYTES, headers.get(i).kind().room(frames.length(i)));
         }
         session.send(frames.count(), bytes, frameBytes);
         requireRoom(session, headers, bytes);

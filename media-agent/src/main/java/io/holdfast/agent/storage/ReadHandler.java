@@ -176,6 +176,7 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
             if (content) {
                 session.times.afterContent();
             }
+            session.store.blur();
             send(frames);
         }
     }

@@ -57,6 +57,9 @@ interface SessionStore {
     /** Says what will be read next. */
     default void ahead(Collection<ChunkId> ids) throws IOException {}
 
+    /** Called before a client is answered what it has read; see {@link ClientView.Frames#blur}. */
+    default void blur() {}
+
     private static boolean isShared(ClientView.Frames frames, ChunkId id) {
         int number = frames.find(id);
         return number >= 0 && frames.kind(number) != FrameKind.DATA;
@@ -268,6 +271,11 @@ interface SessionStore {
         @Override
         public boolean isShared(ChunkId id) {
             return SessionStore.isShared(frames, id);
+        }
+
+        @Override
+        public void blur() {
+            frames.blur();
         }
 
         @Override

@@ -115,7 +115,7 @@ public final class Share implements Payer {
      */
     synchronized boolean fitsManifests(FrameKind kind, int frameBytes, long most) {
         if (kind == FrameKind.NODE) {
-            int takes = frameBytes + (afterChunk ? BLOCK_BYTES : RECORD_BYTES);
+            int takes = kind.room(frameBytes) + (afterChunk ? BLOCK_BYTES : RECORD_BYTES);
             if (Arrays.stream(manifests).sum() + takes > most) {
                 return false;
             }

@@ -128,13 +128,13 @@ class SharesTest {
     @Test
     void manifestsCountOverARestartAndForTwoWeeks() {
         Share before = new Share(0);
-        assertThat(before.fitsManifests(FrameKind.NODE, 90_000, 100_000)).isTrue();
+        assertThat(before.fitsManifests(FrameKind.NODE, 45_000, 100_000)).isTrue();
 
         Share after = new Share(Duration.ofDays(14).toNanos(), before.saved());
-        assertThat(after.fitsManifests(FrameKind.NODE, 10_000, 100_000)).isFalse();
+        assertThat(after.fitsManifests(FrameKind.NODE, 5_000, 100_000)).isFalse();
         assertThat(after.fitsManifests(FrameKind.DATA, 10_000, 100_000)).isTrue();
         after.at(Duration.ofDays(15).toNanos());
-        assertThat(after.fitsManifests(FrameKind.NODE, 90_000, 100_000)).isTrue();
+        assertThat(after.fitsManifests(FrameKind.NODE, 45_000, 100_000)).isTrue();
     }
 
     @Test

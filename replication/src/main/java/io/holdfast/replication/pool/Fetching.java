@@ -349,7 +349,7 @@ final class Fetching implements AutoCloseable {
                 frame -> {
                     requireRoom();
                     var _ = store.append(session, frame, 0, frame.length);
-                    share.sent(1, frame.length);
+                    share.sent(1, Frame.room(frame));
                     came.add(Frame.id(frame));
                 });
     }

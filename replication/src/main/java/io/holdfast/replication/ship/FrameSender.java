@@ -6,6 +6,7 @@ import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.HeldWalk;
 import io.holdfast.chunk.LogPosition;
@@ -142,7 +143,7 @@ final class FrameSender implements Overtaker.Line {
             if (frame.kind() == FrameKind.PIECE) {
                 piece(frame, missing.get(i));
             } else if (missing.get(i)) {
-                if (!takeRoom(PeerRoom.LOG, frame.frameBytes())) {
+                if (!takeRoom(PeerRoom.LOG, frame.kind().room(frame.frameBytes()))) {
                     settle();
                     return false;
                 }
@@ -286,7 +287,7 @@ final class FrameSender implements Overtaker.Line {
         } catch (StoreException.Corrupt | StoreException.Missing e) {
             return false;
         }
-        if (!takeRoom(owner, bytes.length)) {
+        if (!takeRoom(owner, Frame.room(bytes))) {
             throw new NoRoom();
         }
         put(bytes);

@@ -1,0 +1,72 @@
+package io.holdfast.chunk.folder;
+
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ClosureProof;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.StoreException;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/**
+ * Reads the frames of an open store, and checks each by its id. What it finds damaged counts as missing from then on. Thread-safe.
+ *
+ * @param folder of the store, for messages
+ */
+record FrameReader(
+        Path folder, ChunkIndex index, PackHome home, NodeCopies copies, ClosureProof proof) {
+    /** From its pack. @throws StoreException when it is missing or damaged, or the disk fails */
+    byte[] read(ChunkId id) throws StoreException {
+        return fromPack(whole(id));
+    }
+
+    /** As {@link #read}; but all that is no DATA from its copy, where there is one. */
+    byte[] readForClient(ChunkId id) throws StoreException {
+        ChunkIndex.Located at = whole(id);
+        byte[] copy = at.kind() == FrameKind.DATA ? null : copies.read(at);
+        return copy != null ? copy : fromPack(at);
+    }
+
+    private ChunkIndex.Located whole(ChunkId id) throws StoreException {
+        ChunkIndex.Located at = index.locate(id);
+        if (at == null) {
+            throw new StoreException.Missing("Chunk " + id + " is not in store " + folder);
+        }
+        if (at.damaged()) {
+            throw damaged(at, "its bytes were found damaged before");
+        }
+        return at;
+    }
+
+    private byte[] fromPack(ChunkIndex.Located at) throws StoreException {
+        ChunkId id = at.id();
+        byte[] record = new byte[PackFormat.RECORD_BYTES];
+        byte[] frame = new byte[at.frameBytes()];
+        try {
+            home.read(at, record, frame);
+        } catch (IOException e) {
+            if (PackHome.isLost(e)) {
+                throw damaged(at, "the pack " + e.getMessage());
+            }
+            throw new StoreException.Failed(
+                    "Could not read chunk %s from %s at offset %d: %s"
+                            .formatted(id, home.packName(at.pack()), at.offset(), e.getMessage()),
+                    e);
+        }
+        if (PackFormat.frameBytes(record, 0) != frame.length) {
+            throw damaged(at, "the record header before it is damaged");
+        }
+        if (!Frame.id(frame).equals(id)) {
+            throw damaged(at, "its bytes have another id");
+        }
+        return frame;
+    }
+
+    private StoreException.Corrupt damaged(ChunkIndex.Located at, String why) {
+        var _ = index.markDamaged(at.number());
+        proof.forget();
+        return new StoreException.Corrupt(
+                "Chunk %s in %s at offset %d is damaged: %s. Send it again or repair it from the other site"
+                        .formatted(at.id(), home.packName(at.pack()), at.offset(), why));
+    }
+}
