@@ -18,6 +18,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,10 +82,13 @@ public final class ClientView {
         /** Changes whenever a frame was found damaged or was removed. */
         long generation();
 
-        /** About how much memory the store takes for the pins of this session alone. */
-        default long pinBytes() {
+        /** How many frames the store has pinned for this session alone. */
+        default int pins() {
             return 0;
         }
+
+        /** More than any frame's number. Changes seldom, so that it does not tell which frames were new. */
+        int numbers();
     }
 
     /** Lends what another store lends; whoever changes something overrides it. */
@@ -117,8 +121,13 @@ public final class ClientView {
         }
 
         @Override
-        public long pinBytes() {
-            return lent.pinBytes();
+        public int pins() {
+            return lent.pins();
+        }
+
+        @Override
+        public int numbers() {
+            return lent.numbers();
         }
 
         @Override
@@ -287,12 +296,19 @@ public final class ClientView {
     }
 
     /**
-     * About how much memory it takes, with its pins at the store: at least as much as what it knows, and more for frames that
-     * were never acknowledged. Waits for no walk.
+     * The most memory that it takes, with its pins at the store: at least as much as what it knows, and more for frames that
+     * were never acknowledged. Depends on how many frames these are, and not on who had them first. Waits for no walk.
      */
     public long bytes() {
-        long known = sent.bytes() + below.bytes() + readable.bytes();
-        return known + Math.max(known, frames.pinBytes()) + complete.bytes() + gone.bytes();
+        int numbers = frames.numbers();
+        long known =
+                Stream.of(sent, below, readable)
+                        .mapToLong(set -> FrameSet.mostBytes(set.size(), numbers))
+                        .sum();
+        return known
+                + Math.max(known, FrameSet.mostBytes(frames.pins(), numbers))
+                + FrameSet.mostBytes(complete.size(), numbers)
+                + gone.bytes();
     }
 
     /** Which of these the view lacks; bit i stands for {@code ids.get(i)}. */

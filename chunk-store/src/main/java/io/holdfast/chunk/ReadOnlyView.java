@@ -61,7 +61,7 @@ public final class ReadOnlyView implements ChunkStore {
 
             // All sessions of this view have their pins together.
             @Override
-            public long pinBytes() {
+            public int pins() {
                 return 0;
             }
 

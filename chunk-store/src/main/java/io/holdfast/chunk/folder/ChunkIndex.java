@@ -44,6 +44,7 @@ final class ChunkIndex {
     private final BitSet damaged = new BitSet();
     private final BitSet gone = new BitSet();
     private int size;
+    private int roughSize;
     private int durable;
     private int goneFrames;
     private long bytes;
@@ -264,6 +265,15 @@ final class ChunkIndex {
     /** Frames added. */
     synchronized int size() {
         return size;
+    }
+
+    /** More than {@link #size}, by up to a half. It changes at secret sizes, so it does not tell which frames were new. */
+    synchronized int roughSize() {
+        if (roughSize <= size) {
+            double more = (size + 1024.0) * RANDOM.nextDouble(1.25, 1.5);
+            roughSize = (int) Math.min(Integer.MAX_VALUE, more);
+        }
+        return roughSize;
     }
 
     /** Frames visible. */

@@ -621,8 +621,13 @@ public final class FolderChunkStore implements CollectedStore {
         }
 
         @Override
-        public long pinBytes() {
-            return collector.pinBytes(session);
+        public int pins() {
+            return collector.pins(session);
+        }
+
+        @Override
+        public int numbers() {
+            return index.roughSize();
         }
 
         @Override
@@ -642,14 +647,17 @@ public final class FolderChunkStore implements CollectedStore {
             return index.mayBeNode(id);
         }
 
-        private int durable(ChunkId id) {
+        int durable(ChunkId id) {
             int number = index.evenly(id);
             return number < index.durable() ? number : -1;
         }
 
         @Override
         public int number(ChunkId id) {
-            int number = index.held(id);
+            return pinned(index.held(id));
+        }
+
+        int pinned(int number) {
             return number >= 0 && collector.pin(session, number) ? index.first(number) : -1;
         }
 
@@ -673,6 +681,13 @@ public final class FolderChunkStore implements CollectedStore {
         @Override
         public byte[] read(ChunkId id) throws IOException {
             return reader.readForClient(id);
+        }
+
+        /** Evenly: a manifest can name a guess in each of its nodes, and new frames are found sooner than old ones. */
+        @Override
+        public int number(ChunkId id) {
+            int number = durable(id);
+            return number >= 0 && index.whole(number) ? pinned(number) : -1;
         }
 
         @Override

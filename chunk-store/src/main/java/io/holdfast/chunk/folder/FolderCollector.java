@@ -125,8 +125,8 @@ final class FolderCollector {
         return number >= 0 && pin(session, number) ? number : -1;
     }
 
-    synchronized long pinBytes(UUID session) {
-        return fossils.pinBytes(session);
+    synchronized int pins(UUID session) {
+        return fossils.pins(session);
     }
 
     synchronized void begin(UUID session) {

@@ -68,10 +68,10 @@ public final class Fossils {
         return true;
     }
 
-    /** About how much memory the pins of a session take. */
-    public long pinBytes(UUID session) {
+    /** How many frames a session has pinned. */
+    public int pins(UUID session) {
         FrameSet some = pins.get(session);
-        return some == null ? 0 : some.bytes();
+        return some == null ? 0 : some.size();
     }
 
     /** Ends the pins of a session. */

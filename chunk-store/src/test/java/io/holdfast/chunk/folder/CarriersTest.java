@@ -22,6 +22,19 @@ class CarriersTest {
     @Test
     void virtualThreadsRunHoweverManyWaitForADisk() throws InterruptedException {
         assumeTrue(Carriers.ALL > 1, "one carrier cannot be shared");
+        assertAllBegin(() -> Carriers.lendTo(this::disk));
+    }
+
+    @Test
+    void andHoweverManyLookIntoAnIndexOnADisk() throws InterruptedException {
+        assertAllBegin(() -> {
+            while (!answered) {
+                Carriers.giveWayAfter(TimeUnit.MILLISECONDS.toNanos(8));
+            }
+        });
+    }
+
+    private void assertAllBegin(Carriers.Read untilAnswered) throws InterruptedException {
         int readers = 4 * Carriers.ALL;
         CountDownLatch begun = new CountDownLatch(readers);
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -29,7 +42,7 @@ class CarriersTest {
                 var _ =
                         threads.submit(() -> {
                             begun.countDown();
-                            Carriers.lendTo(this::disk);
+                            untilAnswered.run();
                             return true;
                         });
             }

@@ -11,8 +11,10 @@ import io.holdfast.chunk.Payer;
 import io.holdfast.chunk.Samples;
 import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.gc.FrameSet;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,6 +22,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -139,6 +143,29 @@ class PlacesOfFramesTest {
             }
         }
         assertThat(files.getFirst()).isNotEmpty().isEqualTo(files.getLast());
+    }
+
+    /** Sessions are ended at an exact sum of these, which a client can fill up to the last byte. */
+    @Test
+    void aViewWeighsTheSameWhoeverHadItsFrames() throws Exception {
+        try (FolderChunkStore store = open(folder, FolderChunkStore.Options.DEFAULT);
+                Sealer sealer = Samples.sealer()) {
+            byte[] frame = Samples.dataFrame(sealer, 1, 1);
+            IntFunction<byte[]> nth =
+                    n -> ByteBuffer.wrap(frame.clone()).putInt(frame.length - 4, n).array();
+            append(store, IntStream.range(0, 20_000).mapToObj(nth).toList());
+            List<Long> weights = new ArrayList<>();
+            for (int guess : List.of(7, -7)) {
+                ClientView view = new ClientView(ofClient(store), List.of());
+                FrameSet sent = new FrameSet();
+                sent.add(view.append(nth.apply(-1), 0, frame.length));
+                sent.add(view.append(nth.apply(guess), 0, frame.length));
+                store.sync();
+                view.acknowledge(sent);
+                weights.add(view.bytes());
+            }
+            assertThat(weights.getFirst()).isEqualTo(weights.getLast());
+        }
     }
 
     @Test
