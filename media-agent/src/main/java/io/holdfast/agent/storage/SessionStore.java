@@ -186,8 +186,8 @@ interface SessionStore {
                 Predicate<ChunkId> seen,
                 boolean content,
                 Optional<ClientView.InPool> pool) {
-            this.frames = frames;
-            this.view = new ClientView(frames, pieces, pool);
+            this.frames = new WhileOpen(frames);
+            this.view = new ClientView(this.frames, pieces, pool);
             this.pool = pool;
             this.client = client;
             this.named = named;
@@ -195,12 +195,35 @@ interface SessionStore {
             this.content = content;
         }
 
-        private synchronized ClientView view() throws IOException {
-            ClientView now = view;
+        /** Ends a walk with its session: nobody weighs what it would go on pinning. */
+        private final class WhileOpen extends ClientView.LentOn {
+            WhileOpen(ClientView.Frames lent) {
+                super(lent);
+            }
+
+            @Override
+            public int number(ChunkId id) {
+                requireOpen();
+                return super.number(id);
+            }
+
+            @Override
+            public byte[] read(ChunkId id) throws IOException {
+                requireOpen();
+                return super.read(id);
+            }
+        }
+
+        private void requireOpen() {
             UUID session = ended;
             if (session != null) {
                 throw Sessions.ended(session);
             }
+        }
+
+        private synchronized ClientView view() throws IOException {
+            ClientView now = view;
+            requireOpen();
             if (!named.isEmpty()) {
                 var _ = now.add(client, named.stream().filter(seen).toList());
                 named = List.of();

@@ -211,7 +211,9 @@ final class Sessions {
                 closed = true;
                 session.lastUse = nanoClock.getAsLong();
                 weigh(session);
-                session.uses.decrementAndGet();
+                if (session.uses.decrementAndGet() == 0 && session.ended) {
+                    release.accept(session.id); // this call may have pinned since the end
+                }
             }
         }
     }

@@ -128,6 +128,27 @@ class StolenAgentTest extends StorageContract {
         return ticket.setPieces(Wire.bytes(List.of(TestFrames.id(piece.header()))));
     }
 
+    /** Else he closes each session as its walk begins, and the pins of a thousand fill the heap. */
+    @Test
+    void aWalkEndsWithItsSessionAndLeavesNoPins() throws Exception {
+        TestFrames.Piece piece = onASlowDisk();
+        StorageClient evil = evil();
+        StorageSession session = open(naming(piece, backupTicket(1, "evil")));
+        int released = store.released.get();
+        AtomicInteger reads = new AtomicInteger();
+        store.onRead =
+                () -> {
+                    if (reads.incrementAndGet() == 2) { // the first tells whose piece it is
+                        evil.closeSession(session);
+                    }
+                };
+
+        refused(() -> evil.missing(session, piece.belowIds()), ErrorDetail.Code.NOT_FOUND);
+
+        assertThat(reads).hasValue(2);
+        assertThat(store.released).as("at its end, and at that of the call").hasValue(released + 2);
+    }
+
     @Test
     void whoReadsAManifestWithoutEndIsNamed() throws Exception {
         TestFrames.Piece piece = onASlowDisk();
