@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -200,14 +201,13 @@ public final class ClientView {
         public static final StandIn NONE = new StandIn(_ -> false, _ -> false);
     }
 
-    private static final int[] NONE = {};
-
     private final Frames frames;
     private final Set<ChunkId> pieces = new LinkedHashSet<>();
     private final List<ChunkId> unwalked = new ArrayList<>();
     private final FrameSet sent = new FrameSet();
     private final FrameSet below = new FrameSet();
     private final FrameSet readable = new FrameSet();
+    private final RecentIds namedByReads = new RecentIds();
     private final GoneFrames gone = new GoneFrames();
     private final FrameSet complete = new FrameSet();
     private long provenAt;
@@ -315,9 +315,10 @@ public final class ClientView {
     public synchronized BitSet missing(List<ChunkId> ids) throws IOException {
         walk();
         BitSet missing = new BitSet(ids.size());
+        Map<ChunkId, Boolean> held = new HashMap<>();
         try (Looks looks = new Looks(frames, this::knows, pace)) {
             for (int i = 0; i < ids.size(); i++) {
-                missing.set(i, known(ids.get(i), looks) < 0);
+                missing.set(i, !held.computeIfAbsent(ids.get(i), looks::pinned));
             }
         }
         return missing;
@@ -404,6 +405,7 @@ public final class ClientView {
                     "Root " + root + " of a piece is a " + frames.kind(top) + ", not a NODE");
         }
         FrameSet seen = new FrameSet();
+        RecentIds recent = new RecentIds();
         Waiting waiting = new Waiting();
         waiting.add(top);
         seen.add(top);
@@ -412,7 +414,7 @@ public final class ClientView {
             if (proven && below.contains(node) || isComplete(node)) {
                 continue;
             }
-            for (ChunkId child : frames.children(frames.id(node))) {
+            for (ChunkId child : recent.addAll(frames.children(frames.id(node)))) {
                 int number = known(child, looks);
                 if (number < 0) {
                     continue;
@@ -465,22 +467,24 @@ public final class ClientView {
     }
 
     private void walk(List<ChunkId> roots, ToIntFunction<ChunkId> numbers) throws IOException {
-        Reach.from(held(roots, frames::number), frame -> children(frame, numbers), below);
+        RecentIds recent = new RecentIds();
+        Reach.from(
+                held(roots, frames::number),
+                frame -> held(recent.addAll(children(frame)), numbers),
+                below);
     }
 
-    private int[] children(int frame, ToIntFunction<ChunkId> numbers) throws IOException {
+    private List<ChunkId> children(int frame) throws IOException {
         if (frames.kind(frame) == FrameKind.DATA) {
-            return NONE;
+            return List.of();
         }
-        List<ChunkId> children;
         try {
-            children = frames.children(frames.id(frame));
+            return frames.children(frames.id(frame));
         } catch (StoreException.Corrupt | StoreException.Missing e) {
             // It counts as missing from now on: the client sends it again.
             whole = false;
-            return NONE;
+            return List.of();
         }
-        return held(children, numbers);
     }
 
     /** The numbers of those frames that count as held; notes when one does not. */
@@ -574,7 +578,7 @@ public final class ClientView {
             throws IOException {
         boolean news = !pooled || !isWalked(place);
         if (news) {
-            children.forEach(child -> mayRead(child, content));
+            namedByReads.addAll(children).forEach(child -> mayRead(child, content));
         }
         return news;
     }

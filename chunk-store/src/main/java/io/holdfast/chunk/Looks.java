@@ -42,6 +42,17 @@ final class Looks implements AutoCloseable {
     }
 
     /**
+     * Whether a frame is here; if so it is pinned. For a question, which takes as long for what is here: a client may have sent its guess, and a
+     * frame that somebody had is found in another part of the index.
+     */
+    boolean pinned(ChunkId id) {
+        long since = pace.clock().getAsLong();
+        boolean held = find(id) >= 0 && visible.test(frames.number(id));
+        roundUp(since);
+        return held;
+    }
+
+    /**
      * The number of a frame that is another member's to have, if it is a NODE that is here; else -1. Most of an honest manifest
      * is such chunks, and there is no time to wait for each; so they are not looked for, as far as the store can tell them from nodes.
      */

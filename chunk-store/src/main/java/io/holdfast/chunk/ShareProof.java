@@ -67,7 +67,7 @@ public final class ShareProof {
     static Answer walk(ChunkId root, ClientView.Frames frames, Looks looks, Question question)
             throws IOException {
         Walk walk = new Walk(frames, looks, question);
-        int top = walk.meet(root);
+        int top = walk.meet(root, question.owns().test(root));
         if (top >= 0 && frames.kind(top) != FrameKind.NODE) {
             throw new StoreException.Corrupt(
                     "Root " + root + " of a piece is a " + frames.kind(top) + ", not a NODE");
@@ -84,6 +84,7 @@ public final class ShareProof {
         private final List<ChunkId> told = new ArrayList<>();
         private final long[] digests = new long[BUCKETS];
         private final FrameSet seen = new FrameSet();
+        private final RecentIds recent = new RecentIds();
         private final Waiting waiting = new Waiting();
         private long nodes;
 
@@ -95,8 +96,8 @@ public final class ShareProof {
         }
 
         /** @return the frame's number, or -1 */
-        int meet(ChunkId id) throws StoreException.Corrupt {
-            int number = question.owns().test(id) ? looks.needed(id) : looks.ifNode(id);
+        int meet(ChunkId id, boolean owned) throws StoreException.Corrupt {
+            int number = owned ? looks.needed(id) : looks.ifNode(id);
             if (number < 0) {
                 return -1;
             }
@@ -124,7 +125,10 @@ public final class ShareProof {
                 }
                 count(node);
                 for (ChunkId child : children) {
-                    var _ = meet(child);
+                    boolean owned = question.owns().test(child); // may end the walk
+                    if (recent.add(child)) {
+                        var _ = meet(child, owned);
+                    }
                 }
             }
             return new Answer(

@@ -26,6 +26,7 @@ class WalkClockTest {
     private final List<ChunkId> looked = new ArrayList<>();
     private final List<List<ChunkId>> fetched = new ArrayList<>();
     private final List<ChunkId> noNodes = new ArrayList<>();
+    private final List<ChunkId> pinned = new ArrayList<>();
     private long now;
     private long waited;
     private int blurs;
@@ -37,6 +38,12 @@ class WalkClockTest {
                     looked.add(id);
                     now += number < 0 ? 200 : 230;
                     return number;
+                }
+
+                @Override
+                public int number(ChunkId id) {
+                    pinned.add(id);
+                    return super.number(id);
                 }
 
                 @Override
@@ -210,6 +217,34 @@ class WalkClockTest {
         assertThat(prove(root, true)).isEmpty();
         assertThat(view.commit(Samples.piece(root).frame())).isEmpty();
         assertThat(waited).isZero();
+    }
+
+    /** Such a look is not padded, and is not quite as long for a chunk that somebody had first. */
+    @Test
+    void aGuessThatWasSentIsLookedForOnceHoweverManyNodesNameIt() throws Exception {
+        ChunkId guess = send(sealer.data(new byte[9], 0, 9)).id();
+        Reference root = naming(List.of(guess));
+        byte[] piece = Samples.piece(root).frame();
+        assertThat(prove(root, true)).isEmpty();
+        assertThat(view.commit(piece)).isEmpty();
+        assertThat(Collections.frequency(pinned, guess)).isEqualTo(2);
+
+        ClientView next = new ClientView(frames, List.of(Frame.id(piece)));
+        next.readManifest(Frame.id(piece));
+        byte[] top = next.readManifest(root.id());
+        for (ChunkId node : Frame.parse(top, 0, top.length).children()) {
+            next.readManifest(node);
+        }
+        assertThat(next.missing(List.of(root.id())).isEmpty()).isTrue();
+        assertThat(Collections.frequency(pinned, guess)).isEqualTo(4);
+    }
+
+    @Test
+    void aQuestionAboutItTakesAsLongAsAboutAnyOther() throws Exception {
+        ChunkId guess = send(sealer.data(new byte[9], 0, 9)).id();
+        now = 0;
+        assertThat(view.missing(Collections.nCopies(100, guess)).isEmpty()).isTrue();
+        assertThat(now).isEqualTo(Pace.ID_NANOS);
     }
 
     /** Else a restore puts a guess before its own chunks, and sees by the clock whether they are fetched. */

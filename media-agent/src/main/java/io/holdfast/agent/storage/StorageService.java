@@ -57,7 +57,9 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -513,8 +515,13 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                 HaveReply.newBuilder().setMissing(Wire.bytes(missing, ids.size()));
         if (!session.ticket.getPool().isEmpty()) {
             BitSet shared = new BitSet();
+            // Each once, or the times of the looks for a guess would add up.
+            Map<ChunkId, Boolean> known = new HashMap<>();
             for (int i = 0; i < ids.size(); i++) {
-                shared.set(i, !missing.get(i) && session.store.isShared(ids.get(i)));
+                shared.set(
+                        i,
+                        !missing.get(i)
+                                && known.computeIfAbsent(ids.get(i), session.store::isShared));
             }
             reply.setShared(Wire.bytes(shared, ids.size()));
         }
