@@ -352,7 +352,8 @@ final class ChunkIndex {
      * see by one read from the disk that a guess stands in another. These looks read the disk just as often as that one would.
      */
     void blur() {
-        for (int i = Long.bitCount(RANDOM.nextLong() & RANDOM.nextLong()); i > 0; i--) {
+        long half = RANDOM.nextLong();
+        for (int i = Long.bitCount(half & RANDOM.nextLong()); i > 0; i--) {
             var _ = tables.find(new IdWords(RANDOM.nextLong(), 0, 0, 0), true, _ -> true);
         }
     }
