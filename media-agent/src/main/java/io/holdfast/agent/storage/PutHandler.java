@@ -138,15 +138,15 @@ final class PutHandler implements StreamObserver<PutFrames> {
                     "Frame has sequence number " + frames.sequence + ", expected " + (appended + 1),
                     "Number the frames of a stream 1, 2, 3, ...");
         }
-        List<Frame.Header> headers = requireFrames(session, frames);
+        List<Share.Counted> counted = requireFrames(session, frames);
         long frameBytes = 0;
         long bytes = 0;
         for (int i = 0; i < frames.count(); i++) {
             frameBytes += frames.length(i);
-            bytes += Math.max(LEAST_BYTES, headers.get(i).kind().room(frames.length(i)));
+            bytes += Math.max(LEAST_BYTES, counted.get(i).kind().room(frames.length(i)));
         }
         session.send(frames.count(), bytes, frameBytes);
-        requireRoom(session, headers, bytes);
+        requireRoom(session, counted, bytes);
         effort.sent(frameBytes);
         FrameSet taken = new FrameSet();
         offered = appended + frames.count();
@@ -175,7 +175,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
      * A client must not take the room that others need, nor the other site's storage what the node itself needs to go
      * on. How much there is exactly is not told: it would say whether a frame was new.
      */
-    private void requireRoom(Sessions.Session session, List<Frame.Header> headers, long bytes)
+    private void requireRoom(Sessions.Session session, List<Share.Counted> counted, long bytes)
             throws StoreException.Full {
         ChunkStore.Usage usage = store.usage();
 
@@ -189,8 +189,8 @@ final class PutHandler implements StreamObserver<PutFrames> {
         }
         Optional<String> why =
                 session.noRoom()
-                        .or(() -> noRoom(session, usage, headers.size(), usage.freeBytes() - bytes))
-                        .or(() -> noRoomForManifests(session, usage, headers));
+                        .or(() -> noRoom(session, usage, counted.size(), usage.freeBytes() - bytes))
+                        .or(() -> noRoomForManifests(session, usage, counted));
         if (why.isPresent()) {
             session.noRoom(why.get());
             throw new StoreException.Full(why.get() + "; see: holdfast status");
@@ -228,14 +228,14 @@ final class PutHandler implements StreamObserver<PutFrames> {
     }
 
     private Optional<String> noRoomForManifests(
-            Sessions.Session session, ChunkStore.Usage usage, List<Frame.Header> headers) {
+            Sessions.Session session, ChunkStore.Usage usage, List<Share.Counted> counted) {
         long most = sessions.shares.mostManifestBytes(store.hasBucket() ? usage.diskBytes() : 0);
-        for (Frame.Header frame : headers) {
+        for (Share.Counted frame : counted) {
             if (!session.share.fitsWalks(frame, usage)) {
                 return Optional.of(
                         "No room left for this client today: its lists of files name more chunks than the storage's whole index holds. Servers with more memory (-Xmx) have more room");
             }
-            if (!session.share.fitsManifests(frame.kind(), frame.totalBytes(), most)) {
+            if (!session.share.fitsManifests(frame.kind(), frame.bytes(), most)) {
                 return Optional.of(
                         "No space left for this client's lists of files: those of two weeks may take an eighth of the disk of a node that has a bucket,"
                                 + " at either site. If it really has so many folders, enlarge that disk");
@@ -244,24 +244,26 @@ final class PutHandler implements StreamObserver<PutFrames> {
         return Optional.empty();
     }
 
-    /** Before the first of them is appended. No honest agent fails here, so one that does loses its job. @return their headers */
-    private List<Frame.Header> requireFrames(Sessions.Session session, PutFrames frames)
+    /** Before the first of them is appended. No honest agent fails here, so one that does loses its job. @return what counts of each */
+    private List<Share.Counted> requireFrames(Sessions.Session session, PutFrames frames)
             throws StoreException.Corrupt {
-        List<Frame.Header> headers = new ArrayList<>(frames.count());
+        List<Share.Counted> counted = new ArrayList<>(frames.count());
         for (int i = 0; i < frames.count(); i++) {
             try {
-                headers.add(Frame.parse(frames.buffer, frames.offset(i), frames.length(i)));
+                counted.add(
+                        Share.Counted.of(
+                                Frame.parse(frames.buffer, frames.offset(i), frames.length(i))));
             } catch (StoreException.Corrupt e) {
                 bar(session, String.valueOf(e.getMessage()));
                 throw e;
             }
-            if (headers.getLast().kind() == FrameKind.PIECE) {
+            if (counted.getLast().kind() == FrameKind.PIECE) {
                 String what = "Frame " + (frames.sequence + i) + " is a PIECE";
                 bar(session, what);
                 throw Errors.refused(what, "Send a PIECE by CommitPiece");
             }
         }
-        return headers;
+        return counted;
     }
 
     private void bar(Sessions.Session session, String what) {

@@ -33,7 +33,7 @@ public final class Share implements Payer {
     private static final int BLOCK_BYTES = 4096;
 
     /** About what a pack and its indexes add to a frame. */
-    private static final int RECORD_BYTES = 150;
+    private static final int RECORD_BYTES = 200;
 
     /** Bytes of today, and of each day before. */
     private final long[] days = new long[1 + DAYS];
@@ -55,6 +55,13 @@ public final class Share implements Payer {
     private long mostSteps;
 
     private long othersDay;
+
+    /** What counts of a frame. Without its children's ids: those of one request would take twice its size in the heap. */
+    record Counted(FrameKind kind, int bytes, int children) {
+        static Counted of(Frame.Header frame) {
+            return new Counted(frame.kind(), frame.totalBytes(), frame.children().size());
+        }
+    }
 
     /** Of a sender that has sent nothing. Times are nanoseconds of any one clock. */
     public Share(long now) {
@@ -131,11 +138,8 @@ public final class Share implements Payer {
      *
      * @return false for a node with which today's steps would be more than the store's index has places; it is not counted
      */
-    synchronized boolean fitsWalks(Frame.Header frame, ChunkStore.Usage usage) {
-        int steps =
-                frame.kind() == FrameKind.NODE
-                        ? 8 + frame.children().size() + frame.totalBytes() / 512
-                        : 0;
+    synchronized boolean fitsWalks(Counted frame, ChunkStore.Usage usage) {
+        int steps = frame.kind() == FrameKind.NODE ? 8 + frame.children() + frame.bytes() / 512 : 0;
         if (mostSteps == 0) {
             long places = LongMath.saturatedAdd(usage.frames(), usage.freeFrames());
             mostSteps = Math.max(FEW_STEPS, places - (long) (RANDOM.nextDouble() * places / 100));

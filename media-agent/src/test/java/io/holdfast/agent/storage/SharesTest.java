@@ -3,12 +3,9 @@ package io.holdfast.agent.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
-import java.util.UUID;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -139,13 +136,7 @@ class SharesTest {
 
     @Test
     void theStepsOfADayCountOverARestart() {
-        var node =
-                new Frame.Header(
-                        FrameKind.NODE,
-                        new UUID(0, 1),
-                        List.of(),
-                        0,
-                        (int) Share.FEW_STEPS / 2 * 512);
+        var node = new Share.Counted(FrameKind.NODE, (int) Share.FEW_STEPS / 2 * 512, 0);
         var small = new ChunkStore.Usage(0, 0, 0, DISK, DISK, 1);
         Share before = new Share(0);
         assertThat(before.fitsWalks(node, small)).isTrue();
@@ -157,8 +148,8 @@ class SharesTest {
 
     @Test
     void atTheEndOfItsStepsNoAnswerDependsOnAFrameThatAwaitsItsSync() {
-        var node = new Frame.Header(FrameKind.NODE, new UUID(0, 1), List.of(), 0, 100);
-        var chunk = new Frame.Header(FrameKind.DATA, new UUID(0, 1), List.of(), 0, 100);
+        var node = new Share.Counted(FrameKind.NODE, 100, 0);
+        var chunk = new Share.Counted(FrameKind.DATA, 100, 0);
         LongFunction<ChunkStore.Usage> store =
                 free -> new ChunkStore.Usage(0, 0, 0, DISK, DISK, free);
         Share share = new Share(0);
