@@ -38,14 +38,13 @@ public final class AgentWords {
 
     private AgentWords() {}
 
-    /** What an agent answers instead of doing what it was asked: its words, with no advice that could pass for ours. */
+    /** What an agent answers instead of doing what it was asked: its words, with no advice that could pass for ours, and no epoch that somebody could obey. */
     public static RemoteException refusal(StatusRuntimeException answer) {
         RemoteException said = Errors.of(answer);
         String words = quoted(said.getMessage());
         return switch (said) {
             case RemoteException.Refused refused ->
-                    new RemoteException.Refused(
-                            refused.code(), words, "", refused.maxEpoch().orElse(null), answer);
+                    new RemoteException.Refused(refused.code(), words, "", null, answer);
             case RemoteException.Unavailable unavailable when unavailable.fromServer() ->
                     new RemoteException.Unavailable(words, answer);
             case RemoteException.Unavailable _ ->

@@ -414,7 +414,14 @@ public final class JobRunner implements AutoCloseable {
         }
         Optional<CancelRequest.Reason> stopped = follower.patience.reason();
         if (stopped.isPresent()) {
-            tellToStop(job, stopped.get());
+            try {
+                tellToStop(job, stopped.get());
+            } catch (RemoteException.Refused e) {
+                if (e.stale()) {
+                    throw new Overtaken(e);
+                }
+                throw e;
+            }
         }
     }
 

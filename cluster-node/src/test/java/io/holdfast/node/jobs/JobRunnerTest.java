@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.AlarmKeeper;
 import io.holdfast.agent.Alarms;
@@ -95,6 +97,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -125,8 +128,9 @@ class JobRunnerTest {
 
     private JobRunner.Preparation preparation = (_, _) -> {};
 
-    /** Whether the fake agent knows how to stop a job. */
-    private volatile boolean stops;
+    /** Why the fake agent does not stop a job; null when it does. */
+    private volatile @Nullable StatusRuntimeException notStopping =
+            Status.UNIMPLEMENTED.asRuntimeException();
 
     private CatalogDatabase catalog;
     private int storagePort;
@@ -209,7 +213,7 @@ class JobRunnerTest {
         int port =
                 own(GrpcServerHost.builder(certificate)
                                 .listen(new InetSocketAddress("127.10.11.22", 0))
-                                .service(new Fake(agent, chatter, stops))
+                                .service(new Fake(agent, chatter, notStopping))
                                 .start())
                         .port();
         TestCluster cluster =
@@ -298,11 +302,11 @@ class JobRunnerTest {
     private static final class Fake extends MediaAgentGrpc.MediaAgentImplBase {
         private final Agent agent;
         private final int chatter;
-        private final boolean stops;
+        private final @Nullable StatusRuntimeException notStopping;
         private volatile boolean cancelled;
 
-        Fake(Agent agent, int chatter, boolean stops) {
-            this.stops = stops;
+        Fake(Agent agent, int chatter, @Nullable StatusRuntimeException notStopping) {
+            this.notStopping = notStopping;
             this.agent = agent;
             this.chatter = chatter;
         }
@@ -329,8 +333,8 @@ class JobRunnerTest {
 
         @Override
         public void cancel(CancelRequest request, StreamObserver<CancelReply> reply) {
-            if (!stops) {
-                super.cancel(request, reply);
+            if (notStopping != null) {
+                reply.onError(notStopping);
                 return;
             }
             cancelled = true;
@@ -498,7 +502,7 @@ class JobRunnerTest {
     @Test
     void aJobThatIsCancelledInItsPushEndsThatAndDoesNotBegin() throws Exception {
         CountDownLatch pushes = new CountDownLatch(1);
-        stops = true;
+        notStopping = null;
         preparation =
                 (_, _) -> {
                     CountDownLatch stopped = new CountDownLatch(1);
@@ -755,6 +759,32 @@ class JobRunnerTest {
         assertThat(job(log).state()).isEqualTo(JobState.OPEN);
         Objects.requireNonNull(leader).overtakenAfter = Duration.ZERO;
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
+        assertAlarm("client crit", Alarms.FOREIGN_EPOCH);
+    }
+
+    @Test
+    void norThatWithWhichItAnswersACancellation() throws Exception {
+        CountDownLatch pushes = new CountDownLatch(1);
+        CountDownLatch cancelled = new CountDownLatch(1);
+        notStopping =
+                Errors.status(ErrorDetail.Code.STALE_EPOCH, "stale", "", new Epoch(2, Site.DR));
+        preparation =
+                (_, _) -> {
+                    pushes.countDown();
+                    cancelled.await();
+                };
+        TlsMaterial crit = crit();
+        ClusterLog log = backup(crit, order -> completed(store(crit, order)));
+        pushes.await();
+        Objects.requireNonNull(leader).overtakenAfter = Duration.ZERO;
+
+        assertThatThrownBy(() -> leader.cancel(job(log)))
+                .isInstanceOfSatisfying(
+                        RemoteException.Refused.class, e -> assertThat(e.maxEpoch()).isEmpty());
+        cancelled.countDown();
+
+        assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
+        assertThat(higher).isEmpty();
         assertAlarm("client crit", Alarms.FOREIGN_EPOCH);
     }
 
