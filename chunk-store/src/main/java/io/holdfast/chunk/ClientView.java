@@ -77,6 +77,11 @@ public final class ClientView {
         /** Says that these will be read next: a store that has to fetch them does so with one question. */
         default void ahead(List<ChunkId> ids) {}
 
+        /** How many tables of an index a look asks. Each takes its time. */
+        default int tables() {
+            return 1;
+        }
+
         /** Takes a secret time, which hides one read of the index from the disk. Called before each answer to a client. */
         default void blur() {}
 
@@ -134,6 +139,11 @@ public final class ClientView {
         @Override
         public void ahead(List<ChunkId> ids) {
             lent.ahead(ids);
+        }
+
+        @Override
+        public int tables() {
+            return lent.tables();
         }
 
         @Override

@@ -8,7 +8,7 @@ import java.util.function.IntPredicate;
 /**
  * How one question, or one walk of a manifest, looks for its frames, and what it lacks. A client can name a guess at another one's file,
  * as often as it likes, and a look that finds something is a little longer than one that does not. So what is lacking is
- * looked for once, and {@link #close} waits until each such look has taken {@link Pace#ID_NANOS}, or a multiple.
+ * looked for once, and {@link #close} waits until each such look has taken a step of {@link Pace#ID_NANOS} and more, or a multiple.
  *
  * <p>Each look is rounded up by itself: a client could stretch the whole walk to the brink of any step. A walk that lacks
  * nothing does not wait. Not thread-safe.
@@ -20,11 +20,15 @@ final class Looks implements AutoCloseable {
     private final Set<ChunkId> missing = new LinkedHashSet<>();
     private long owed;
 
+    /** Far longer than a look takes: of those that end near a step, the longer ones would pass it more often. */
+    private final long step;
+
     /** @param visible whether a frame of this number counts as held */
     Looks(ClientView.Frames frames, IntPredicate visible, Pace pace) {
         this.frames = frames;
         this.visible = visible;
         this.pace = pace;
+        this.step = Pace.ID_NANOS + Pace.TABLE_NANOS * (frames.tables() - 1);
     }
 
     /** The number of a frame that must be here, not pinned; else -1, and it is missing. */
@@ -70,7 +74,7 @@ final class Looks implements AutoCloseable {
     }
 
     private void roundUp(long since) {
-        owed += Pace.ID_NANOS - (pace.clock().getAsLong() - since) % Pace.ID_NANOS;
+        owed += step - (pace.clock().getAsLong() - since) % step;
     }
 
     private int find(ChunkId id) {

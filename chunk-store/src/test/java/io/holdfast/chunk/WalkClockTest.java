@@ -30,6 +30,7 @@ class WalkClockTest {
     private long now;
     private long waited;
     private int blurs;
+    private int tables = 1;
     private final ClientView.Frames frames =
             new ClientView.LentOn(store.frames(Samples.SESSION)) {
                 @Override
@@ -44,6 +45,11 @@ class WalkClockTest {
                 public int number(ChunkId id) {
                     pinned.add(id);
                     return super.number(id);
+                }
+
+                @Override
+                public int tables() {
+                    return tables;
                 }
 
                 @Override
@@ -109,6 +115,14 @@ class WalkClockTest {
     private List<ChunkId> prove(Reference root, boolean owns) throws IOException {
         var question = new ShareProof.Question(_ -> owns, Samples.SESSION, new BitSet());
         return view.prove(root.id(), question).missing();
+    }
+
+    /** Where many tables are asked, a look takes about as long as the step for one. */
+    @Test
+    void theStepGrowsWithTheIndex() throws Exception {
+        tables = 12;
+        view.missing(guess(true));
+        assertThat(now).isEqualTo(8 * (Pace.ID_NANOS + 11 * Pace.TABLE_NANOS));
     }
 
     @Test

@@ -276,6 +276,11 @@ final class ChunkIndex {
         return roughSize;
     }
 
+    /** How many tables a client's look asks. */
+    int tables() {
+        return tables.count();
+    }
+
     /** Frames visible. */
     synchronized int durable() {
         return durable;

@@ -565,29 +565,6 @@ public final class FolderChunkStore implements CollectedStore {
         writer.abandon();
     }
 
-    /** Keeps the first things that are told until somebody listens. */
-    private static final class News implements Consumer<String> {
-        private static final int MOST_KEPT = 100;
-
-        private final List<String> kept = new ArrayList<>();
-        private @Nullable Consumer<String> listener;
-
-        @Override
-        public synchronized void accept(String what) {
-            if (listener != null) {
-                listener.accept(what);
-            } else if (kept.size() < MOST_KEPT) {
-                kept.add(what);
-            }
-        }
-
-        synchronized void listen(Consumer<String> other) {
-            listener = other;
-            kept.forEach(other);
-            kept.clear();
-        }
-    }
-
     /** The durable, undamaged frames. One that was put back has the number that it had before. */
     private class View implements ClientView.Frames {
         private final UUID session;
@@ -688,6 +665,11 @@ public final class FolderChunkStore implements CollectedStore {
         public int number(ChunkId id) {
             int number = durable(id);
             return number >= 0 && index.whole(number) ? pinned(number) : -1;
+        }
+
+        @Override
+        public int tables() {
+            return index.tables();
         }
 
         @Override

@@ -173,6 +173,11 @@ final class IndexTables {
         return rows * HeapTable.MOST_BYTES_EACH <= ChunkIndex.heapBytes();
     }
 
+    /** How many tables there are; 1 for none. */
+    int count() {
+        return Math.max(1, parts.size());
+    }
+
     // ---- reading
 
     /**

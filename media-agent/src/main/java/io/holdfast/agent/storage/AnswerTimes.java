@@ -41,7 +41,7 @@ final class AnswerTimes {
 
     /** For an agent, by {@link System#nanoTime}. */
     static AnswerTimes hidden() {
-        return new AnswerTimes(System::nanoTime, Pace.HIDDEN.waitUntil());
+        return new AnswerTimes(System::nanoTime, Pace::parkUntil);
     }
 
     /** For a node or a storage, which may know what the store holds. */
