@@ -157,7 +157,7 @@ final class ChunkIndex {
 
     private void add(FolderLoader.Pack pack) {
         if (begin(pack.sequence())) {
-            tables.writeRuns(false);
+            tables.freeHeap();
         }
         pack.entries().forEach(entry -> add(Row.of(pack.sequence(), entry)));
         pack.listing().ifPresent(this::sealed);

@@ -20,6 +20,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * a run that was found rotten                        the indexes of its packs, at once
  * </pre>
  *
- * <p>No step changes a number or an answer, so each may fail or be left out. Readers take no lock that is held while a
+ * <p>One thread does the first kind, and another the rest. No step changes a number or an answer, so each may fail or be left out. Readers take no lock that is held while a
  * disk is waited for: one whose run is closed under him asks again.
  */
 final class IndexTables {
@@ -53,8 +54,14 @@ final class IndexTables {
     private final SecureRandom salts = new SecureRandom();
     private final long decoySalt = salts.nextLong();
 
-    /** Held while a run or the index of a pack is written. Whoever holds it waits for no lock but this monitor. */
+    /** Held while runs are replaced, or the index of a pack is written. Taken before {@link #heapWork}, and that before this monitor. */
     private final ReentrantLock work = new ReentrantLock(true);
+
+    /** The same for tables in the heap. A merge may take minutes, in which one client could fill the heap, and have all refused. */
+    private final ReentrantLock heapWork = new ReentrantLock(true);
+
+    private final Chore freeing;
+    private final Chore merging;
 
     private volatile List<Part> parts = List.of();
     private volatile boolean closed;
@@ -62,9 +69,6 @@ final class IndexTables {
 
     /** Numbers that the indexes of their packs list no more. Guarded by this, as what follows. */
     private final BitSet unlisted = new BitSet();
-
-    private boolean wanted;
-    private boolean working;
 
     /** A table in its place. What is not final, and {@link #sealed}, is guarded by the monitor of all tables. */
     private static final class Part {
@@ -106,6 +110,16 @@ final class IndexTables {
         this.folder = folder;
         this.home = home;
         this.runFrames = runFrames;
+        boolean beside = runFrames >= WORTH_A_THREAD;
+        this.merging = new Chore("index-merge", beside, () -> writeRuns(work, this::dueOnDisk));
+        this.freeing =
+                new Chore(
+                        "index",
+                        beside,
+                        () -> {
+                            freeHeap();
+                            merging.ask();
+                        });
     }
 
     // ---- growing
@@ -376,6 +390,7 @@ final class IndexTables {
      */
     void unlist(int pack, int first, int end, BitSet gone) throws IOException {
         work.lock();
+        heapWork.lock();
         try {
             requireOpen();
             Listing old;
@@ -413,60 +428,37 @@ final class IndexTables {
                 gone.stream().forEach(n -> unlisted.set(first + n));
             }
         } finally {
+            heapWork.unlock();
             work.unlock();
         }
     }
 
     // ---- upkeep
 
-    /** Has all upkeep done that is due, by a thread that ends then. What fails is told, and tried with the next call. */
+    /** Has all upkeep done that is due, by threads that end then. What fails is told, and tried with the next call. */
     void keepUp() {
-        synchronized (this) {
-            wanted = true;
-            if (working || due(true).isEmpty()) {
-                return;
-            }
-            working = true;
-        }
-        if (runFrames < WORTH_A_THREAD) {
-            workWhileWanted();
-        } else {
-            Thread.ofPlatform().daemon().name("index").start(this::workWhileWanted);
-        }
-    }
-
-    private void workWhileWanted() {
-        while (true) {
-            synchronized (this) {
-                working = wanted;
-                wanted = false;
-                if (!working) {
-                    notifyAll();
-                    return;
-                }
-            }
-            writeRuns(true);
+        if (!dueInHeap().isEmpty() || !dueOnDisk().isEmpty()) {
+            freeing.ask();
         }
     }
 
     /** Waits until no upkeep is under way. */
-    synchronized void awaitUpkeep() throws InterruptedException {
-        while (working) {
-            wait();
-        }
+    void awaitUpkeep() throws InterruptedException {
+        freeing.await();
+        merging.await();
     }
 
-    /**
-     * Writes the runs that are due, in the caller's thread.
-     *
-     * @param all false for those alone that free the heap
-     */
-    void writeRuns(boolean all) {
+    /** Writes the runs that free the heap, in the caller's thread. */
+    void freeHeap() {
+        writeRuns(heapWork, this::dueInHeap);
+    }
+
+    private void writeRuns(ReentrantLock lock, Supplier<List<Part>> next) {
         int repairs = 0;
         for (boolean more = true; more; ) {
-            work.lock();
+            lock.lock();
             try {
-                List<Part> due = due(all);
+                List<Part> due = next.get();
                 more = !due.isEmpty();
                 if (more) {
                     replace(due, folder.write(listings(due), salts.nextLong(), s -> copy(due, s)));
@@ -479,22 +471,27 @@ final class IndexTables {
                 }
                 return;
             } finally {
-                work.unlock();
+                lock.unlock();
             }
         }
     }
 
-    /** The tables in whose place a run should be written next; none when all is well. */
-    private synchronized List<Part> due(boolean all) {
-        if (closed || failure != null || !folder.isWritten()) {
-            return List.of();
-        }
-        for (Part part : parts) {
-            if (!part.isRun() && part != parts.getLast() && part.sealed.size() == part.packs) {
-                return List.of(part);
-            }
-        }
-        for (int first = 0; all && first < parts.size(); first++) {
+    private boolean mayWrite() {
+        return !closed && failure == null && folder.isWritten();
+    }
+
+    /** The table in the heap in whose place a run should be written next; none when all is well. */
+    private synchronized List<Part> dueInHeap() {
+        return parts.stream()
+                .filter(part -> mayWrite() && !part.isRun() && part != parts.getLast())
+                .filter(part -> part.sealed.size() == part.packs)
+                .limit(1)
+                .toList();
+    }
+
+    /** The same of runs. */
+    private synchronized List<Part> dueOnDisk() {
+        for (int first = 0; mayWrite() && first < parts.size(); first++) {
             List<Part> merged = merged(first);
             if (merged.size() > 1) {
                 return merged;
@@ -548,6 +545,9 @@ final class IndexTables {
                     }
                 }
             } catch (Rotten | InternalError e) {
+                if (!part.isRun()) {
+                    throw e;
+                }
                 var _ = recover(part, e, 0);
                 throw new Replaced();
             }
@@ -592,9 +592,11 @@ final class IndexTables {
             closed = true;
         }
         work.lock();
+        heapWork.lock();
         try {
             parts.forEach(part -> part.table.close());
         } finally {
+            heapWork.unlock();
             work.unlock();
         }
     }

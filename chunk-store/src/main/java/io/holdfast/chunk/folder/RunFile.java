@@ -316,7 +316,7 @@ final class RunFile implements FrameTable {
         return IdWords.mix(IdWords.mix(IdWords.mix(salt, bucket), from), to);
     }
 
-    /** Writes a run: is given all rows, then finished. Takes 8 bytes of heap for each row, and 12 MiB at most. For one thread. */
+    /** Writes a run: is given all rows, then finished. Takes 8 bytes of heap for each row, and at most 12 MiB more. For one thread. */
     static final class Writer implements Closeable {
         /** Unwritten pages count as memory, and hold up the fsyncs of packs. */
         private static final int SYNC_BYTES = 32 << 20;
@@ -342,7 +342,8 @@ final class RunFile implements FrameTable {
         }
 
         void add(Row row) throws IOException {
-            write(row, rows);
+            long hash = row.key().hash(summary.salt);
+            write(row, hash, rows);
             if (row.kind() != FrameKind.DATA) {
                 nodes.set(rows);
             }
@@ -352,13 +353,13 @@ final class RunFile implements FrameTable {
             if (row.damaged()) {
                 summary.damaged.set(rows);
             }
-            sorted[rows] = sortKey(row.key().hash(summary.salt), rows);
+            sorted[rows] = sortKey(hash, rows);
             rows++;
         }
 
-        private void write(Row row, int place) throws IOException {
+        private void write(Row row, long hash, int place) throws IOException {
             put(room(), row.key()).putInt(row.pack()).putInt(row.offset()).putInt(row.shape());
-            room().putInt(check(row, row.key().hash(summary.salt), place));
+            room().putInt(check(row, hash, place));
         }
 
         private static ByteBuffer put(ByteBuffer out, IdWords key) {
@@ -378,7 +379,8 @@ final class RunFile implements FrameTable {
                                         summary.salt,
                                         place);
                 for (int n = nodes.nextSetBit(0); n >= 0; n = nodes.nextSetBit(n + 1)) {
-                    write(at.apply(n), n);
+                    Row row = at.apply(n);
+                    write(row, row.key().hash(summary.salt), n);
                 }
                 flush();
                 for (int first = 0; first < rows; first += IDS_A_PASS) {

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * A disk that fills up, fails and loses power on command. It fsyncs nothing, but remembers what a
@@ -35,13 +36,21 @@ final class FaultyDisk implements Disk {
 
     int syncs;
 
+    /** Is told of each file before it is opened, and may hold that up. */
+    volatile Consumer<Path> beforeAppend = _ -> {};
+
     /** Sorted, so that a seed does the same in every folder. */
     private final Map<Path, Long> syncedBytes = new TreeMap<>();
 
     private final Set<Path> durableNames = new HashSet<>();
 
     @Override
-    public synchronized Appender append(Path file, long length) throws IOException {
+    public Appender append(Path file, long length) throws IOException {
+        beforeAppend.accept(file);
+        return open(file, length);
+    }
+
+    private synchronized Appender open(Path file, long length) throws IOException {
         if (dead) {
             throw new IOException("Input/output error");
         }

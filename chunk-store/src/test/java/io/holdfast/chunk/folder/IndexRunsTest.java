@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -285,20 +286,62 @@ class IndexRunsTest {
                 CompletableFuture.runAsync(reading, Thread::startVirtualThread);
         try {
             for (int pack = 1; pack <= 12; pack++) {
-                List<PackIndexFile.Entry> entries = new ArrayList<>();
-                for (int i = 0; i < 4096; i++) {
-                    entries.add(SimulatedPacks.entry(index.size(), i, 100));
-                    var _ = index.add(pack, entries.getLast(), -1);
-                }
-                index.sealed(SimulatedPacks.write(folder, pack, entries, 1 << 20));
-                index.publish(index.size());
-                index.keepUp();
+                addPack(index, pack);
             }
             index.awaitUpkeep();
         } finally {
             done.set(true);
         }
         reader.get();
+        index.close();
+        assertThat(news).isEmpty();
+        assertThat(SimulatedPacks.runs(folder)).hasSizeBetween(1, 4);
+    }
+
+    private void addPack(ChunkIndex index, int pack) throws IOException {
+        List<PackIndexFile.Entry> entries = new ArrayList<>();
+        for (int i = 0; i < 4096; i++) {
+            entries.add(SimulatedPacks.entry(index.size(), i, 100));
+            var _ = index.add(pack, entries.getLast(), -1);
+        }
+        index.sealed(SimulatedPacks.write(folder, pack, entries, 1 << 20));
+        index.publish(index.size());
+        index.keepUp();
+    }
+
+    /** Else one client's flood would fill the heap, and all clients would be refused. */
+    @Test
+    void newRowsLeaveTheHeapWhileAMergeStandsStill() throws Exception {
+        SimulatedPacks.create(folder);
+        RunFolder runs = new RunFolder(folder, Samples.INCARNATION, disk, news::add);
+        ChunkIndex index = new ChunkIndex(runs, new FolderPackHome(folder, disk), 4096);
+        CompletableFuture<Void> merging = new CompletableFuture<>();
+        CompletableFuture<Void> mayMerge = new CompletableFuture<>();
+        CompletableFuture<Void> lastRun = new CompletableFuture<>();
+        disk.beforeAppend =
+                file -> {
+                    if (file.endsWith("0000000001-0000000003.run.tmp")) {
+                        merging.complete(null);
+                        mayMerge.join();
+                    } else if (file.endsWith("0000000009-0000000009.run.tmp")) {
+                        lastRun.complete(null);
+                    }
+                };
+        try {
+            for (int pack = 1; pack <= 10; pack++) {
+                addPack(index, pack);
+                if (pack == 4) {
+                    merging.get(1, TimeUnit.MINUTES);
+                }
+            }
+            lastRun.get(1, TimeUnit.MINUTES);
+        } finally {
+            mayMerge.complete(null);
+        }
+        index.awaitUpkeep();
+        for (int n = 0; n < index.size(); n++) {
+            assertEquals(n, index.held(id(n)));
+        }
         index.close();
         assertThat(news).isEmpty();
         assertThat(SimulatedPacks.runs(folder)).hasSizeBetween(1, 4);
