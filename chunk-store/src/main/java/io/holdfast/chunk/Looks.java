@@ -46,12 +46,19 @@ final class Looks implements AutoCloseable {
     }
 
     /**
-     * Whether a frame is here; if so it is pinned. For a question, which takes as long for what is here: a client may have sent its guess, and a
+     * Whether a frame is here; if so it is pinned. For a question, which waits for what is here, too: a client may have sent its guess, and a
      * frame that somebody had is found in another part of the index.
      */
     boolean pinned(ChunkId id) {
         long since = pace.clock().getAsLong();
-        boolean held = find(id) >= 0 && visible.test(frames.number(id));
+        boolean found = find(id) >= 0;
+        roundUp(since);
+        if (!found) {
+            return false;
+        }
+        // To pin is a second look, and a step has room for one.
+        since = pace.clock().getAsLong();
+        boolean held = visible.test(frames.number(id));
         roundUp(since);
         return held;
     }

@@ -254,11 +254,11 @@ class WalkClockTest {
     }
 
     @Test
-    void aQuestionAboutItTakesAsLongAsAboutAnyOther() throws Exception {
+    void aQuestionAboutItTakesAStepToFindItAndOneToPinIt() throws Exception {
         ChunkId guess = send(sealer.data(new byte[9], 0, 9)).id();
         now = 0;
         assertThat(view.missing(Collections.nCopies(100, guess)).isEmpty()).isTrue();
-        assertThat(now).isEqualTo(Pace.ID_NANOS);
+        assertThat(now).isEqualTo(2 * Pace.ID_NANOS);
     }
 
     /** Else a restore puts a guess before its own chunks, and sees by the clock whether they are fetched. */
