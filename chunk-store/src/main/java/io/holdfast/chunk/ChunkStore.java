@@ -58,15 +58,20 @@ public interface ChunkStore extends AutoCloseable {
      */
     ClientView.Frames frames(UUID session);
 
+    /** As {@link #frames}, for a client, who is not to time where frames stand. Manifests may be read from copies, which say nothing of damage in the log. */
+    default ClientView.Frames clientFrames(UUID session) {
+        return frames(session);
+    }
+
     /**
-     * As {@link #frames}, for a client: manifests may be read from copies, which say nothing of damage in the log. And where the store knows another one with the same frames, what turns out to be
+     * As {@link #clientFrames}; and where the store knows another one with the same frames, what turns out to be
      * damaged here is put back from there, and the session goes on. Not for a rehearsal: on the day that it
      * plays, there is no other one.
      *
      * @param payer at whose cost frames are kept that the store did not have
      */
     default ClientView.Frames mendedFrames(UUID session, Payer payer) {
-        return frames(session);
+        return clientFrames(session);
     }
 
     /** Begins a session, which may read for long without asking for a pin; {@link #release} ends it. */

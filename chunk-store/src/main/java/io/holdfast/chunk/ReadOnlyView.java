@@ -53,7 +53,16 @@ public final class ReadOnlyView implements ChunkStore {
 
     @Override
     public ClientView.Frames frames(UUID other) {
-        return new ClientView.LentOn(store.frames(session)) {
+        return withoutWrites(store.frames(session));
+    }
+
+    @Override
+    public ClientView.Frames clientFrames(UUID other) {
+        return withoutWrites(store.clientFrames(session));
+    }
+
+    private ClientView.Frames withoutWrites(ClientView.Frames lent) {
+        return new ClientView.LentOn(lent) {
             @Override
             public int append(byte[] frame, int offset, int length) throws IOException {
                 throw readOnly();
@@ -72,7 +81,11 @@ public final class ReadOnlyView implements ChunkStore {
 
             @Override
             public byte[] read(ChunkId id) throws IOException {
-                return ReadOnlyView.this.read(id);
+                try {
+                    return lent.read(id);
+                } catch (StoreException.Missing e) {
+                    return fromOthers(id, e);
+                }
             }
         };
     }
@@ -102,8 +115,12 @@ public final class ReadOnlyView implements ChunkStore {
         try {
             return store.read(id);
         } catch (StoreException.Missing e) {
-            return store.pooling().fromOthers(id).orElseThrow(() -> e);
+            return fromOthers(id, e);
         }
+    }
+
+    private byte[] fromOthers(ChunkId id, StoreException.Missing here) throws IOException {
+        return store.pooling().fromOthers(id).orElseThrow(() -> here);
     }
 
     @Override

@@ -387,9 +387,14 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     @Override
+    public ClientView.Frames clientFrames(UUID session) {
+        return new ViewOfCopies(session);
+    }
+
+    @Override
     public ClientView.Frames mendedFrames(UUID session, Payer payer) {
         Mender with = mender;
-        View view = new ViewOfCopies(session);
+        ClientView.Frames view = clientFrames(session);
         return with == null ? view : new MendedFrames(view, with, payer);
     }
 

@@ -262,6 +262,9 @@ final class NodeCopies implements Closeable {
         Growing open = growing.get(pack);
         try {
             int start = start(open != null ? open.table() : entriesAround(at), at.offset());
+            if (start < 0 && open == null && home.isOnDisk(pack, at.offset(), at.frameBytes())) {
+                throw new EOFException("it does not list " + at.id());
+            }
             if (start < 0) {
                 return null;
             }

@@ -8,6 +8,7 @@ import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.Payer;
+import io.holdfast.chunk.ReadOnlyView;
 import io.holdfast.chunk.Samples;
 import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.StoreException;
@@ -18,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -107,6 +109,34 @@ class PlacesOfFramesTest {
             blankPacks();
             askAsABackup(store);
             assertThat(store.damageFound()).isZero();
+        }
+    }
+
+    @Test
+    void norDoesARehearsalForAManifest() throws Exception {
+        try (FolderChunkStore store = filled();
+                ReadOnlyView rehearsal = new ReadOnlyView(store)) {
+            blankPacks();
+            ClientView.Frames frames = rehearsal.mendedFrames(UUID.randomUUID(), Payer.ANYBODY);
+            assertThat(frames.read(Samples.id(piece.getLast()))).isEqualTo(piece.getLast());
+            assertThat(frames.tables()).isEqualTo(ofClient(store).tables()).isGreaterThan(1);
+        }
+    }
+
+    @Test
+    void aCopyWhoseTableHasRottedIsMadeAgain() throws Exception {
+        try (FolderChunkStore store = filled()) {
+            for (Path file : files("nodes", ".nodes")) {
+                byte[] bytes = Files.readAllBytes(file);
+                int table = ByteBuffer.wrap(bytes).getInt();
+                Arrays.fill(bytes, table > 0 ? table : bytes.length, bytes.length, (byte) 0);
+                Files.write(file, bytes);
+            }
+            askAsABackup(store);
+            assertThat(news).isNotEmpty().allMatch(told -> told.contains("does not list"));
+            store.checkPacks();
+            blankPacks();
+            askAsABackup(store);
         }
     }
 
