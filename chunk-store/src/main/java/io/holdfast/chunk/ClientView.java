@@ -318,6 +318,7 @@ public final class ClientView {
         return known
                 + Math.max(known, FrameSet.mostBytes(frames.pins(), numbers))
                 + FrameSet.mostBytes(complete.size(), numbers)
+                + namedByReads.bytes()
                 + gone.bytes();
     }
 
@@ -648,6 +649,8 @@ public final class ClientView {
             readable.add(place);
         } else if (content) {
             gone.add(child);
+        } else {
+            namedByReads.forget(child); // it may have come when another node names it
         }
     }
 }

@@ -23,7 +23,7 @@ final class RecentIds {
     /** Notes an id. @return false only when it was noted before */
     boolean add(ChunkId id) {
         ids = ids.length > 0 ? ids : new byte[ChunkId.BYTES << PLACE_BITS];
-        int place = (int) (id.prefix() * factor >>> Long.SIZE - PLACE_BITS);
+        int place = place(id);
         int at = ChunkId.BYTES * place;
         id.copyTo(sought, 0);
         if (taken[place] && Arrays.equals(ids, at, at + sought.length, sought, 0, sought.length)) {
@@ -32,6 +32,20 @@ final class RecentIds {
         taken[place] = true;
         id.copyTo(ids, at);
         return true;
+    }
+
+    private int place(ChunkId id) {
+        return (int) (id.prefix() * factor >>> Long.SIZE - PLACE_BITS);
+    }
+
+    /** Has the next {@link #add} of an id answer true. */
+    void forget(ChunkId id) {
+        taken[place(id)] = false;
+    }
+
+    /** The memory that it takes. Any thread may ask, and may be told an older number. */
+    int bytes() {
+        return ids.length;
     }
 
     /** Notes all. @return those for which {@link #add} is true, in their order */
