@@ -196,7 +196,7 @@ final class Fetching implements AutoCloseable {
                 requireRoom();
                 store.pooling().keeps(piece.id(), "", Set.of(), false);
                 frames.appendPiece(piece.frame());
-                share.sent(1, piece.frame().length);
+                share.sent(1, Frame.room(piece.frame()));
             }
         }
     }
