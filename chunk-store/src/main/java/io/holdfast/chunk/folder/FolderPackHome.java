@@ -11,9 +11,7 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
  * The home of packs in the folder {@code packs} of a store: one file for each pack, and one for each
@@ -127,25 +125,12 @@ final class FolderPackHome implements PackHome {
 
     @Override
     public SortedSet<Integer> packs() throws IOException {
-        return numbers(".pack");
+        return PackFormat.sequences(packs, ".pack");
     }
 
     @Override
     public SortedSet<Integer> indexes() throws IOException {
-        return numbers(".idx");
-    }
-
-    private SortedSet<Integer> numbers(String suffix) throws IOException {
-        SortedSet<Integer> numbers = new TreeSet<>();
-        if (Files.isDirectory(packs)) {
-            try (Stream<Path> all = Files.list(packs)) {
-                all.forEach(file ->
-                        PackFormat.sequence(file, suffix)
-                                .filter(n -> n > 0 && n <= Integer.MAX_VALUE)
-                                .ifPresent(n -> numbers.add(n.intValue())));
-            }
-        }
-        return numbers;
+        return PackFormat.sequences(packs, ".idx");
     }
 
     @Override

@@ -14,12 +14,10 @@ import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,17 +104,15 @@ final class NodeCopies implements Closeable {
         this.folder = store.resolve(NAME);
         this.home = home;
         this.news = news;
-        try (Stream<Path> all = Files.list(folder)) {
-            all.flatMap(file -> PackFormat.sequence(file, SUFFIX).stream())
-                    .filter(pack -> pack <= Integer.MAX_VALUE)
-                    .forEach(pack -> present.set(pack.intValue()));
+        try {
+            PackFormat.sequences(folder, SUFFIX).forEach(present::set);
         } catch (IOException e) {
-            // There are none yet.
+            news.accept("Could not look into " + folder + ": " + e);
         }
     }
 
     private Path file(int pack) {
-        return folder.resolve(String.format(Locale.ROOT, "%010d%s", pack, SUFFIX));
+        return folder.resolve(PackFormat.name(pack, SUFFIX));
     }
 
     // ---- writing; one thread at a time for each pack

@@ -3,14 +3,19 @@ package io.holdfast.chunk.folder;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.StoreException;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
@@ -56,11 +61,30 @@ final class PackFormat {
     private PackFormat() {}
 
     static String packName(long sequence) {
-        return String.format(Locale.ROOT, "%010d.pack", sequence);
+        return name(sequence, ".pack");
     }
 
     static String indexName(long sequence) {
-        return String.format(Locale.ROOT, "%010d.idx", sequence);
+        return name(sequence, ".idx");
+    }
+
+    /** Of a file that belongs to a pack. */
+    static String name(long sequence, String suffix) {
+        return String.format(Locale.ROOT, "%010d%s", sequence, suffix);
+    }
+
+    /** The packs that have such a file in a folder; none where that is absent. */
+    static SortedSet<Integer> sequences(Path folder, String suffix) throws IOException {
+        SortedSet<Integer> numbers = new TreeSet<>();
+        if (Files.isDirectory(folder)) {
+            try (Stream<Path> all = Files.list(folder)) {
+                all.forEach(file ->
+                        sequence(file, suffix)
+                                .filter(n -> n > 0 && n <= Integer.MAX_VALUE)
+                                .ifPresent(n -> numbers.add(n.intValue())));
+            }
+        }
+        return numbers;
     }
 
     /** The sequence number of a pack or index by its file name, or empty for other files. */
