@@ -430,14 +430,20 @@ final class FolderCollector {
     private void leave(BitSet gone) throws IOException {
         // One pack at a time is in memory: its frames have numbers that follow one another.
         List<Integer> rewritten = new ArrayList<>();
+        BitSet losingNodes = new BitSet();
         try {
+            gone.stream()
+                    .filter(n -> index.kind(n) != FrameKind.DATA)
+                    .forEach(n -> losingNodes.set(index.pack(n)));
             for (int last = gone.length() - 1; last >= 0; ) {
                 int first = index.unlist(last);
                 synchronized (this) {
                     leaving.clear(first, last + 1);
                 }
                 rewritten.add(index.pack(last));
-                copies.shrink(rewritten.getLast());
+                if (losingNodes.get(rewritten.getLast())) {
+                    copies.shrink(rewritten.getLast());
+                }
                 last = gone.previousSetBit(first - 1);
             }
         } finally {
