@@ -1,5 +1,6 @@
 package io.holdfast.replication.pool;
 
+import com.google.common.collect.Comparators;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientView;
@@ -10,6 +11,8 @@ import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
@@ -18,17 +21,20 @@ import java.util.SequencedMap;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * On which of its client's pieces a backup may build at one member. A thief seals guesses at others' files into a piece. A
  * member gets its share of that sooner where it has them already; and of a piece that nobody levels, a new owner has just
  * those. So a backup sees a piece only where the client itself has sent the share, or that was fetched before the backup was
- * ordered; and below it, only that share.
+ * ordered, by a secret time; and below it, only that share.
  *
  * <p>In memory. Of a piece that is not remembered, a whole one counts as old, unless the {@link LevelMark} doubts it; and a part as another map's. Thread-safe.
  */
 final class Arrivals {
     private static final int MOST = 50_000;
+    private static final Duration LONGEST_DELAY = Duration.ofMinutes(20);
+    private static final SecureRandom RANDOM = new SecureRandom();
 
     /**
      * @param map by which this member's share was proved; empty for any
@@ -41,19 +47,29 @@ final class Arrivals {
     }
 
     /**
-     * @param level since when it has its share
+     * @param level from when a job may know that it has its share
      * @param next the map of that share, where senders did not go by it yet; else empty
      */
     private record Arrival(Proof proof, Instant level, String next) {}
 
     private static final Arrival OLD = new Arrival(Proof.NONE, Instant.MIN, "");
 
+    private final String self;
+    private final Supplier<Duration> delays;
     private final ChunkStore store;
     private final PoolRecord record;
     private final InstantSource clock;
     private final SequencedMap<ChunkId, Arrival> latest = new LinkedHashMap<>();
 
-    Arrivals(ChunkStore store, PoolRecord record, InstantSource clock) {
+    /** @param delays as {@link #secretDelay} */
+    Arrivals(
+            String self,
+            ChunkStore store,
+            PoolRecord record,
+            InstantSource clock,
+            Supplier<Duration> delays) {
+        this.self = self;
+        this.delays = delays;
         this.store = store;
         this.record = record;
         this.clock = clock;
@@ -67,7 +83,22 @@ final class Arrivals {
         }
         boolean level = map.isEmpty() || map.equals(pool.get().goal().print());
         Proof proof = new Proof(map.intern(), own, absent, generation());
-        put(piece, new Arrival(proof, level ? clock.instant() : Instant.MAX, next(pool.get())));
+        Instant from = level ? from(proof, pool.get()) : Instant.MAX;
+        put(piece, new Arrival(proof, from, next(pool.get())));
+    }
+
+    /** Far longer than it takes to fetch a share of some gigabytes. */
+    static Duration secretDelay() {
+        return Duration.ofMillis(RANDOM.nextLong(LONGEST_DELAY.toMillis()));
+    }
+
+    /**
+     * From when a piece counts whose share is here now. A client can leave a member out, and chooses how long before its next job it
+     * commits: so that job would time the fetch. It cannot leave out a member that joins, or the last one.
+     */
+    private Instant from(Proof proof, PoolResource pool) {
+        boolean hasCompany = pool.map().nodes().contains(self) && pool.map().nodes().size() > 1;
+        return hasCompany && !proof.own() ? clock.instant().plus(delays.get()) : clock.instant();
     }
 
     private static String next(PoolResource pool) {
@@ -89,13 +120,14 @@ final class Arrivals {
     synchronized void levelled(ChunkId piece, PoolResource pool) {
         Arrival was = of(piece);
         if (was.level().equals(Instant.MAX)) {
-            put(piece, new Arrival(was.proof(), clock.instant(), next(pool)));
+            put(piece, new Arrival(was.proof(), from(was.proof(), pool), next(pool)));
         } else if (!was.next().isEmpty() && !was.next().equals(next(pool))) {
+            Instant later = Comparators.max(was.level(), clock.instant());
             put(
                     piece,
                     was.next().equals(pool.map().print())
                             ? new Arrival(was.proof(), was.level(), "")
-                            : new Arrival(was.proof(), clock.instant(), next(pool)));
+                            : new Arrival(was.proof(), later, next(pool)));
         }
     }
 

@@ -99,7 +99,16 @@ public final class Leveller implements Pooling, AutoCloseable {
             Mender.Other far,
             IntSupplier writers,
             InstantSource clock) {
-        this(self, store, record, dial, far, writers, clock, System::nanoTime);
+        this(
+                self,
+                store,
+                record,
+                dial,
+                far,
+                writers,
+                clock,
+                System::nanoTime,
+                Arrivals::secretDelay);
     }
 
     Leveller(
@@ -110,9 +119,10 @@ public final class Leveller implements Pooling, AutoCloseable {
             Mender.Other far,
             IntSupplier writers,
             InstantSource clock,
-            LongSupplier nanos) {
+            LongSupplier nanos,
+            Supplier<Duration> delays) {
         this.near = new Sources(this::others, nanos);
-        this.arrivals = new Arrivals(store, record, clock);
+        this.arrivals = new Arrivals(self, store, record, clock, delays);
         this.passes =
                 new Passes(
                         self, store, record, dial, arrivals, this::listen, this::isSilent, nanos);

@@ -144,7 +144,8 @@ final class SimMember implements PoolRecord, PoolSeat {
                         world.otherSite(),
                         service::writers,
                         world::now,
-                        world::nanos);
+                        world::nanos,
+                        () -> Duration.ZERO);
         store.poolWith(leveller);
         String at = InProcessServerBuilder.generateName();
         server =

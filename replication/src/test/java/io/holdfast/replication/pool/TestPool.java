@@ -79,6 +79,9 @@ import java.util.stream.Stream;
 
 /** Real stores, services and levellers of one site on loopback, with a record and another site that a test plays. No round runs by itself. */
 final class TestPool implements AutoCloseable {
+    /** In the place of {@link Arrivals#secretDelay}. */
+    volatile Duration delay = Duration.ZERO;
+
     static final Epoch ONE = new Epoch(1, Site.LOCAL);
 
     private static final UUID CLUSTER = UUID.randomUUID();
@@ -190,7 +193,8 @@ final class TestPool implements AutoCloseable {
                             TestPool.this::fromOtherSite,
                             service::writers,
                             InstantSource.system(),
-                            () -> System.nanoTime() + skipped.toNanos());
+                            () -> System.nanoTime() + skipped.toNanos(),
+                            () -> delay);
             leveller.remembersIn(folder.resolve(node + "-marks"));
             store.poolWith(leveller);
             store.mendWith(new Mender(sized, leveller.sources(), piece -> share(payer(piece))));
