@@ -160,6 +160,11 @@ public final class ReadOnlyView implements ChunkStore {
         return store.usage();
     }
 
+    @Override
+    public boolean hasBucket() {
+        return store.hasBucket();
+    }
+
     /** Ends the pins; the store stays open. */
     @Override
     public void close() {

@@ -20,10 +20,13 @@ record FrameReader(
         return fromPack(whole(id));
     }
 
-    /** As {@link #read}; but all that is no DATA from its copy, where there is one. */
+    /** As {@link #read}; but from a copy, where there is one. */
     byte[] readForClient(ChunkId id) throws StoreException {
         ChunkIndex.Located at = whole(id);
-        byte[] copy = at.kind() == FrameKind.DATA ? null : copies.read(at);
+        if (at.kind() == FrameKind.DATA) {
+            return home.chunkForClient(at, () -> fromPack(at));
+        }
+        byte[] copy = copies.read(at);
         return copy != null ? copy : fromPack(at);
     }
 

@@ -43,12 +43,22 @@ final class NodeShelf {
                     Files.isWritable(folder)
                             ? Files.createTempFile(folder, "nodes", Disk.TEMPORARY)
                             : Files.createTempFile("holdfast-nodes", Disk.TEMPORARY);
+            file = unnamed(name);
             try {
                 disk = Files.getFileStore(name.resolveSibling("."));
-                file = new RandomAccessFile(name.toFile(), "rw");
-            } finally {
-                Files.deleteIfExists(name);
+            } catch (IOException e) {
+                file.close();
+                throw e;
             }
+        }
+    }
+
+    /** Opens a file and takes its name away, so that it goes with the process. */
+    static RandomAccessFile unnamed(Path name) throws IOException {
+        try {
+            return new RandomAccessFile(name.toFile(), "rw");
+        } finally {
+            Files.deleteIfExists(name);
         }
     }
 

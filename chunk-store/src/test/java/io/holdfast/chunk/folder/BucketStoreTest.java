@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore.Tailed;
+import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
@@ -37,6 +38,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -189,6 +191,35 @@ class BucketStoreTest {
             assertThat(again.inventory()).isEqualTo(store.inventory());
             assertWhole(again, first);
         }
+    }
+
+    /** Else he times the request for a guess again and again, until no wait hides it. */
+    @Test
+    void aClientHasEachChunkFetchedOnce() throws Exception {
+        put(first);
+        flush();
+        ClientView.Frames client = store.clientFrames(Samples.SESSION);
+        Callable<Long> restore =
+                () -> {
+                    store.checkPacks(); // which empties the cache in the heap
+                    long before = requests();
+                    for (byte[] frame : first) {
+                        assertThat(client.read(Samples.id(frame))).isEqualTo(frame);
+                    }
+                    return requests() - before;
+                };
+        assertThat(restore.call()).isPositive();
+        for (int i = 0; i < 2 * FetchedChunks.IDLE_CALLS; i++) {
+            assertThat(restore.call()).isZero();
+        }
+
+        long before = requests();
+        assertWhole(store, first);
+        assertThat(requests()).as("who checks the store asks the bucket").isGreaterThan(before);
+        for (int i = 0; i < FetchedChunks.IDLE_CALLS; i++) {
+            store.checkPacks();
+        }
+        assertThat(restore.call()).as("the room was given back").isPositive();
     }
 
     /** A thief calls his junk manifests. */
