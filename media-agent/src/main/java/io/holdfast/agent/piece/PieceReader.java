@@ -179,17 +179,20 @@ public final class PieceReader implements AutoCloseable {
         return opener.data(id, one(storage, id.id()));
     }
 
-    /** The same of some chunks, fetched with one question. */
-    public synchronized List<byte[]> chunks(List<Reference> ids) throws IOException {
-        List<byte[]> plain = new ArrayList<>();
-        storage.read(
-                ids.stream().map(Reference::id).toList(),
-                (_, frame) -> plain.add(opener.data(ids.get(plain.size()), frame)));
-        if (plain.size() != ids.size()) {
+    /** The same, from one of the {@link #frames}. */
+    public synchronized byte[] chunk(Reference id, byte[] frame) throws IOException {
+        return opener.data(id, frame);
+    }
+
+    /** The frames of some chunks, fetched with one question, and not checked yet. */
+    public synchronized List<byte[]> frames(List<Reference> ids) throws IOException {
+        List<byte[]> frames = new ArrayList<>();
+        storage.read(ids.stream().map(Reference::id).toList(), (_, frame) -> frames.add(frame));
+        if (frames.size() != ids.size()) {
             throw new StoreException.Missing(
-                    "the storage answered no chunk " + ids.get(plain.size()).id());
+                    "the storage answered no chunk " + ids.get(frames.size()).id());
         }
-        return plain;
+        return frames;
     }
 
     private synchronized Opener.Opened node(Reference id) throws IOException {

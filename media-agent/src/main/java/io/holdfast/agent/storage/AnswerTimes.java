@@ -23,8 +23,20 @@ import java.util.function.LongSupplier;
 final class AnswerTimes {
     static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** The mean wait after a look for content: many reads from flash, and less than one from a spinning disk or a bucket. */
-    static final long CONTENT_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    /** Where content may have come from. */
+    enum Source {
+        /** It was read a moment ago; or it is refused, and was only looked for. */
+        MEMORY(2),
+        DISK(25),
+        BUCKET(150);
+
+        /** The mean wait: that of some seeks, or of some requests. */
+        final long nanos;
+
+        Source(int millis) {
+            this.nanos = TimeUnit.MILLISECONDS.toNanos(millis);
+        }
+    }
 
     private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -109,8 +121,8 @@ final class AnswerTimes {
      * Returns when the agent may get the content that was read for it, or hear that it gets none. The wait has no longest time,
      * and no memory: no answer is so late that only a slow read explains it.
      */
-    void afterContent() {
-        waitUntil.accept(clock.getAsLong() + (long) (RANDOM.nextExponential() * CONTENT_NANOS));
+    void afterContent(Source source) {
+        waitUntil.accept(clock.getAsLong() + (long) (RANDOM.nextExponential() * source.nanos));
     }
 
     private void pause(long since) {

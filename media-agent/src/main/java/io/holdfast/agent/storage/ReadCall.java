@@ -30,7 +30,8 @@ final class ReadCall {
     /** Ids asked for and not yet answered, at most; ids are cheap, frames are not. */
     static final int ASKED = 512;
 
-    private static final int BATCH = 128;
+    /** A storage waits once for as many as it has been asked for ({@link ReadHandler}). */
+    private static final int BATCH = 256;
 
     private sealed interface Event {
         record Reply(List<byte[]> frames) implements Event {}

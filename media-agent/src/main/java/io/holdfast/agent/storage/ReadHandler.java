@@ -8,6 +8,7 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.ReadReply;
 import io.holdfast.agent.proto.v1.ReadRequest;
+import io.holdfast.agent.storage.AnswerTimes.Source;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.ContextCheck;
 import io.holdfast.agent.wire.Wire;
@@ -15,12 +16,16 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +47,13 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
     /** So much content is read before any of it is sent: it {@linkplain AnswerTimes#afterContent waits} once for all. */
     private static final int CONTENT_BYTES = 2 << 20;
 
+    /** So much is read ahead for an agent, and hidden by one long wait. Most of it is then read again: the heap has no room for it. */
+    private static final int WINDOW_BYTES = 16 << 20;
+
+    /** For so long what was read ahead counts as being in memory. An agent that stalls could have it pushed out. */
+    private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private static final SecureRandom RANDOM = new SecureRandom();
     private static final int READY_BYTES = 2 << 20;
     private static final Set<Purpose> PURPOSES =
             Set.of(Purpose.RESTORE, Purpose.BACKUP, Purpose.REPLICATE);
@@ -51,6 +63,7 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
     private final Slots streams;
     private final Efforts.Effort effort;
     private final PeerIdentity peer;
+    private final Source source;
     private final ServerCallStreamObserver<ReadReply> replies;
     private final ArrayDeque<ChunkId> wanted = new ArrayDeque<>();
     private Sessions.@Nullable Use use;
@@ -60,21 +73,32 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
     private boolean together;
     private boolean placed;
 
+    /** How many of the first ids that are wanted were read ahead. */
+    private int readAhead;
+
+    private long readAheadAt;
+
+    /** Of the content that is gathered: the farthest. Null while there is none. */
+    private @Nullable Source gathered;
+
     /** How long it has read for a restore. */
     private long lentNanos;
 
+    /** @param source the farthest place where the store keeps chunks */
     ReadHandler(
             ContextCheck check,
             Sessions sessions,
             Slots streams,
             Efforts.Effort effort,
             PeerIdentity peer,
+            Source source,
             ServerCallStreamObserver<ReadReply> replies) {
         this.check = check;
         this.sessions = sessions;
         this.streams = streams;
         this.effort = effort;
         this.peer = peer;
+        this.source = peer.role().equals(PeerIdentity.AGENT) ? source : Source.MEMORY;
         this.replies = replies;
         replies.setOnReadyThreshold(READY_BYTES);
         replies.setOnReadyHandler(this::pump);
@@ -169,13 +193,23 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
     /** Sends the next frames; also those before one that cannot be read. */
     private void reply(Sessions.Session session) throws IOException {
         List<byte[]> frames = new ArrayList<>();
-        boolean content = true; // what is refused may be a guess at it
+        long began = System.nanoTime();
+        readAhead = began - readAheadAt < WINDOW_NANOS ? readAhead : 0;
+        gathered = null;
         try {
-            content = gather(session, frames);
-        } finally {
-            if (content) {
-                session.times.afterContent();
+            int bytes = gather(session, frames);
+            if (isFar()) {
+                readAhead(session, WINDOW_BYTES - bytes, began);
             }
+        } catch (IOException | RuntimeException e) {
+            // What is refused may be a guess at content.
+            gathered = Objects.requireNonNullElse(gathered, Source.MEMORY);
+            throw e;
+        } finally {
+            if (gathered != null) {
+                session.times.afterContent(gathered);
+            }
+            readAheadAt = isFar() ? System.nanoTime() : readAheadAt;
             session.store.blur();
             send(frames);
         }
@@ -184,33 +218,68 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
     /**
      * Reads each frame once, however often it is named: else the times of its reads would add up.
      *
-     * @return whether any is content
+     * @return their bytes
      */
-    private boolean gather(Sessions.Session session, List<byte[]> frames) throws IOException {
+    private int gather(Sessions.Session session, List<byte[]> frames) throws IOException {
         Map<ChunkId, byte[]> read = new HashMap<>();
-        boolean content = false;
         int bytes = 0;
         long began = System.nanoTime();
         while (!wanted.isEmpty()
-                && bytes < (content ? CONTENT_BYTES : GATHER_BYTES)
-                && (content || System.nanoTime() - began < GATHER_NANOS)) {
-            if (Context.current().isCancelled()) {
-                throw Status.CANCELLED.asRuntimeException(); // each frame may have to be fetched
-            }
-            if (!session.ended()) {
-                session.store.ahead(wanted);
-            }
+                && bytes < (gathered != null ? CONTENT_BYTES : GATHER_BYTES)
+                && (gathered != null || System.nanoTime() - began < GATHER_NANOS)) {
+            announce(session, wanted);
             ChunkId id = wanted.remove();
+            Source from = readAhead > 0 ? Source.MEMORY : source;
+            readAhead = Math.max(0, readAhead - 1);
             byte[] frame = read.get(id);
             if (frame == null) {
                 frame = read(session, id);
                 read.put(id, frame);
-                content = content || Frame.parse(frame, 0, frame.length).kind() == FrameKind.DATA;
+                if (!isFar() && Frame.parse(frame, 0, frame.length).kind() == FrameKind.DATA) {
+                    gathered = from;
+                }
             }
             frames.add(frame);
             bytes += frame.length;
         }
-        return content;
+        return bytes;
+    }
+
+    private boolean isFar() {
+        return gathered != null && gathered != Source.MEMORY;
+    }
+
+    /**
+     * Reads what is wanted next, and drops it: it stays in the page cache. Ends before an agent would give a slow storage up, but at
+     * a secret time, as the agent sees where it has ended.
+     */
+    private void readAhead(Sessions.Session session, int mostBytes, long began) {
+        long mostNanos = GATHER_NANOS + RANDOM.nextLong(3 * GATHER_NANOS);
+        List<ChunkId> next = List.copyOf(wanted);
+        Set<ChunkId> read = new HashSet<>();
+        int bytes = 0;
+        while (readAhead < next.size()
+                && bytes < mostBytes
+                && System.nanoTime() - began < mostNanos) {
+            ChunkId id = next.get(readAhead);
+            try {
+                announce(session, next.subList(readAhead, next.size()));
+                bytes += read.add(id) ? read(session, id).length : 0;
+            } catch (IOException e) {
+                return; // it is told in its turn
+            }
+            readAhead++;
+        }
+    }
+
+    private static void announce(Sessions.Session session, Collection<ChunkId> next)
+            throws IOException {
+        if (Context.current().isCancelled()) {
+            throw Status.CANCELLED.asRuntimeException(); // each frame may have to be fetched
+        }
+        if (!session.ended()) {
+            session.store.ahead(next);
+        }
     }
 
     private void send(List<byte[]> frames) {

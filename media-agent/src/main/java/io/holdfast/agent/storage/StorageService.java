@@ -433,6 +433,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                     readStreams,
                     efforts.of(PeerIdentity.current()),
                     PeerIdentity.current(),
+                    store.hasBucket() ? AnswerTimes.Source.BUCKET : AnswerTimes.Source.DISK,
                     (ServerCallStreamObserver<ReadReply>) replies);
         }
 

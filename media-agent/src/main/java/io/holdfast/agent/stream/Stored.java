@@ -39,8 +39,8 @@ public final class Stored {
     private static final long MOST_MEMORY = 64L << 20;
     private static final int MOST_NAME_BYTES = 255;
 
-    /** Fetched with one question. */
-    private static final int CHUNKS = 4;
+    /** Fetched with one question, for which a storage waits once. They stay sealed: only what packs well has chunks of the largest size. */
+    private static final int CHUNKS = 16;
 
     /** The note of a database that a program from before ADR 39 had loaded from a stranger's dump. */
     private static final String GUEST = "guest";
@@ -302,6 +302,7 @@ public final class Stored {
         private final ManifestEntry file;
         private final boolean counts;
         private final Deque<byte[]> fetched = new ArrayDeque<>();
+        private final Deque<Reference> chunks = new ArrayDeque<>();
         private int next;
         private long bytes;
 
@@ -317,7 +318,8 @@ public final class Stored {
             if (fetched.isEmpty() && next < file.content().size()) {
                 fetch();
             }
-            byte[] chunk = fetched.poll();
+            byte[] chunk =
+                    fetched.isEmpty() ? null : piece.chunk(chunks.remove(), fetched.remove());
             bytes += chunk == null ? 0 : chunk.length;
             if (chunk == null ? bytes != file.size() : chunk.length == 0 || bytes > file.size()) {
                 throw new StoreException.Corrupt(
@@ -337,8 +339,9 @@ public final class Stored {
         private void fetch() throws IOException {
             int end = Math.min(next + CHUNKS, file.content().size());
             try {
-                List<Reference> chunks = List.copyOf(file.content().subList(next, end));
-                fetched.addAll(piece.chunks(chunks));
+                List<Reference> some = List.copyOf(file.content().subList(next, end));
+                fetched.addAll(piece.frames(some));
+                chunks.addAll(some);
             } catch (UncheckedIOException e) {
                 throw Objects.requireNonNull(e.getCause());
             }

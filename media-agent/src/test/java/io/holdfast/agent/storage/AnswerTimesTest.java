@@ -77,9 +77,9 @@ class AnswerTimesTest {
     void theWaitAfterContentHasNoMemory() throws Exception {
         int[] longerThan = new int[4];
         for (int i = 0; i < 40_000; i++) {
-            long took = took(times::afterContent);
+            long took = took(() -> times.afterContent(AnswerTimes.Source.DISK));
             for (int means = 0; means < longerThan.length; means++) {
-                longerThan[means] += took >= means * AnswerTimes.CONTENT_NANOS ? 1 : 0;
+                longerThan[means] += took >= means * AnswerTimes.Source.DISK.nanos ? 1 : 0;
             }
         }
         for (int means = 1; means < longerThan.length; means++) {

@@ -13,11 +13,15 @@ import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -117,15 +121,7 @@ class FolderStorageTest extends StorageContract {
         assertThat(client.commitPiece(backup, piece.header()).missing()).isEmpty();
         ChunkId header = TestFrames.id(piece.header());
         List<ChunkId> content = piece.belowIds().subList(0, 100);
-        UUID job = UUID.randomUUID();
-        StorageSession restore =
-                client.openSession(
-                        job,
-                        INPUT,
-                        Purpose.RESTORE,
-                        sign(
-                                ticket(job, "c1", Purpose.RESTORE)
-                                        .setPieces(Wire.bytes(List.of(header)))));
+        StorageSession restore = restore(client, header);
         waits.set(0);
 
         client.read(restore, List.of(header, piece.belowIds().getLast()), (_, _) -> {});
@@ -136,5 +132,60 @@ class FolderStorageTest extends StorageContract {
                 restore, content, (_, _) -> assertThat(waits).as("once, before all").hasValue(2));
         refused(() -> client.read(backup, content.getFirst()), ErrorDetail.Code.NOT_FOUND);
         assertThat(waits).hasValue(3);
+    }
+
+    private StorageSession restore(StorageClient client, ChunkId header) throws Exception {
+        UUID job = UUID.randomUUID();
+        return client.openSession(
+                job,
+                INPUT,
+                Purpose.RESTORE,
+                sign(ticket(job, "c1", Purpose.RESTORE).setPieces(Wire.bytes(List.of(header)))));
+    }
+
+    /** A wait that hides a request to a bucket is too long to follow every reply. */
+    @Test
+    void contentIsReadAheadOfOneLongWait() throws Exception {
+        store.hasBucket = true;
+        AtomicInteger reads = new AtomicInteger();
+        List<Integer> readsBeforeWaits = new CopyOnWriteArrayList<>();
+        AtomicLong waited = new AtomicLong();
+        LongConsumer wait =
+                due -> {
+                    readsBeforeWaits.add(reads.get());
+                    waited.addAndGet(due);
+                };
+        service.sessions.agentTimes = () -> new AnswerTimes(() -> 0, wait);
+        StorageClient client = agent();
+        TestFrames.Piece piece = TestFrames.piece(1, 100, 100_000);
+        StorageSession backup = backup(client);
+        putAll(client, backup, piece.below());
+        assertThat(client.commitPiece(backup, piece.header()).missing()).isEmpty();
+        ChunkId header = TestFrames.id(piece.header());
+        StorageSession restore = restore(client, header);
+        client.read(restore, List.of(header, piece.belowIds().getLast()), (_, _) -> {});
+        List<ChunkId> content = piece.belowIds().subList(0, 100);
+        store.onRead = reads::incrementAndGet;
+        readsBeforeWaits.clear();
+
+        List<ChunkId> came = new ArrayList<>();
+        client.read(restore, content, (_, frame) -> came.add(TestFrames.id(frame)));
+        assertThat(came).isEqualTo(content);
+        assertThat(readsBeforeWaits).hasSizeGreaterThan(1).startsWith(100);
+
+        waited.set(0);
+        for (int i = 0; i < 200; i++) {
+            client.read(restore, content.getFirst());
+        }
+        assertThat(waited.get() / 200).isGreaterThan(AnswerTimes.Source.BUCKET.nanos / 2);
+
+        ChunkId absent = TestFrames.id(TestFrames.data(-1, 9));
+        List<ChunkId> broken = new ArrayList<>(content);
+        broken.add(60, absent);
+        came.clear();
+        refused(
+                () -> client.read(restore, broken, (id, _) -> came.add(id)),
+                ErrorDetail.Code.NOT_FOUND);
+        assertThat(came).as("all before what is refused").isEqualTo(content.subList(0, 60));
     }
 }
