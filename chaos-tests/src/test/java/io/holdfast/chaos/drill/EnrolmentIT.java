@@ -113,6 +113,7 @@ class EnrolmentIT {
         // After a theft, the same machine gets new keys, and its agent is started anew.
         ask("client revoke db1 --yes");
         assertThat(ask("client list").findValuesAsText("revoked")).containsOnlyOnce("true");
+        assertThat(say("client list --context " + context).out()).contains("db1 (revoked)");
         assertThat(say("client enrol db1 --site dr --context " + context + passphrase).exit())
                 .isEqualTo(3);
         paste(ask("client enrol db1" + passphrase).findValue("join").get(1), "stand-in", 0);
