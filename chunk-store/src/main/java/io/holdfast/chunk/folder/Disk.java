@@ -27,6 +27,15 @@ interface Disk {
     /** Ends the name of what will replace a file. */
     String TEMPORARY = ".tmp";
 
+    /** Opens a file and takes its name away, so that it goes with the process. */
+    static RandomAccessFile unnamed(Path name) throws IOException {
+        try {
+            return new RandomAccessFile(name.toFile(), "rw");
+        } finally {
+            Files.deleteIfExists(name);
+        }
+    }
+
     /** Opens a file to write at its end, which is set to {@code length}; creates it if absent. */
     Appender append(Path file, long length) throws IOException;
 

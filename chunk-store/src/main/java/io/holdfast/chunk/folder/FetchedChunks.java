@@ -88,7 +88,7 @@ final class FetchedChunks {
                 return;
             }
             ringBytes -= TABLE_BYTES;
-            open = NodeShelf.unnamed(Files.createTempFile(folder, "chunks", Disk.TEMPORARY));
+            open = Disk.unnamed(Files.createTempFile(folder, "chunks", Disk.TEMPORARY));
             file = open;
             next = 0;
         }

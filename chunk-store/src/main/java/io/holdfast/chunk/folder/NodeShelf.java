@@ -43,22 +43,13 @@ final class NodeShelf {
                     Files.isWritable(folder)
                             ? Files.createTempFile(folder, "nodes", Disk.TEMPORARY)
                             : Files.createTempFile("holdfast-nodes", Disk.TEMPORARY);
-            file = unnamed(name);
+            file = Disk.unnamed(name);
             try {
                 disk = Files.getFileStore(name.resolveSibling("."));
             } catch (IOException e) {
                 file.close();
                 throw e;
             }
-        }
-    }
-
-    /** Opens a file and takes its name away, so that it goes with the process. */
-    static RandomAccessFile unnamed(Path name) throws IOException {
-        try {
-            return new RandomAccessFile(name.toFile(), "rw");
-        } finally {
-            Files.deleteIfExists(name);
         }
     }
 

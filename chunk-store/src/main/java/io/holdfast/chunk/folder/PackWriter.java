@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -102,6 +103,10 @@ final class PackWriter {
     private int packCount;
     private int durableNames;
     private boolean syncing;
+
+    /** Of the frames that clients have sent, new or not: so a sync waits and leads alike, whoever had them. */
+    private long sentSynced;
+
     private boolean closed;
     private @Nullable IOException failure;
     private volatile LogPosition durableEnd = LogPosition.START;
@@ -321,7 +326,6 @@ final class PackWriter {
 
     /** Makes all frames durable that were appended before the call, and publishes them. */
     LogPosition sync() throws IOException {
-        repeated.sync();
         lock.lock();
         try {
             return syncPacks();
@@ -333,9 +337,10 @@ final class PackWriter {
     /** Called and left with the lock held; others get it meanwhile. */
     private LogPosition syncPacks() throws IOException {
         int target = index.size();
+        long sent = repeated.taken();
         while (true) {
             requireWritable();
-            if (index.durable() >= target) {
+            if (index.durable() >= target && sentSynced >= sent) {
                 return durableEnd;
             }
             if (!syncing) {
@@ -355,15 +360,23 @@ final class PackWriter {
         List<OpenPack> indexed = new ArrayList<>();
         OpenPack current = tail;
         long currentEnd = current == null ? 0 : current.end;
+        long sent = repeated.taken();
+        boolean anySent = sent > sentSynced;
+        boolean anyNew = target > index.durable() || newNames || !sealing.isEmpty();
+        CompletableFuture<Void> held = CompletableFuture.completedFuture(null);
         IOException problem = null;
         lock.unlock();
         try {
+            // At one moment: a later fsync would also carry what a client has sent meanwhile.
+            held = anySent ? repeated.sync() : held;
             for (OpenPack pack : sealing) {
                 if (pack.durableEnd < pack.end) {
                     pack.file.sync();
                 }
             }
-            if (current != null) {
+            if (!anyNew) {
+                repeated.syncInPlaceOfPack();
+            } else if (current != null) {
                 current.file.sync();
             }
             if (newNames) {
@@ -377,6 +390,7 @@ final class PackWriter {
         } catch (IOException e) {
             problem = e;
         } finally {
+            held.join();
             lock.lock();
             syncing = false;
             synced.signalAll();
@@ -389,6 +403,7 @@ final class PackWriter {
         }
         // An append may have failed meanwhile, and cut off what was just synced.
         requireWritable();
+        sentSynced = sent;
         durableNames = names;
         for (OpenPack pack : sealing) {
             pack.durableEnd = pack.end;

@@ -3,9 +3,9 @@ package io.holdfast.chunk.folder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * what others have as for what is new: whoever sends a large file must not see by the clock that somebody has it.
  *
  * <p>Nothing here may happen sooner or later for what was new. The next file is begun after so many bytes of <em>all</em>
- * that clients send, and the last one is dropped by another thread. A sync of clients' frames is always two fsyncs, with
- * that of the pack. What fails here is passed over, as nothing depends on it. Thread-safe.
+ * that clients send, and the last one is dropped by another thread. A sync of clients' frames is always two fsyncs at once: of
+ * this file, and of the pack or one in its place. What fails here is passed over, as nothing depends on it. Thread-safe.
  */
 final class Repeated implements Closeable {
     static final long MOST_BYTES = 64L << 20;
@@ -25,20 +25,21 @@ final class Repeated implements Closeable {
      * @param bytes of frames that were written
      * @param files that were begun
      * @param fsyncs that {@link #sync} has made
+     * @param inPlaceOfPack those of {@link #syncInPlaceOfPack}
      */
-    record Work(long bytes, long files, long fsyncs) {}
+    record Work(long bytes, long files, long fsyncs, long inPlaceOfPack) {}
 
     private final Path path;
-    private final Object syncs = new Object();
+    private final AtomicLong taken = new AtomicLong();
+    private final AtomicLong fsyncs = new AtomicLong();
+    private final AtomicLong inPlaceOfPack = new AtomicLong();
+    private volatile @Nullable RandomAccessFile small;
     private @Nullable RandomAccessFile file;
     private CompletableFuture<Boolean> lastFileSynced = CompletableFuture.completedFuture(true);
     private long room;
-    private boolean anyNew;
-    private boolean anyHeld;
     private boolean closed;
     private long written;
     private long files;
-    private long fsyncs;
 
     /** @param folder of the same file system as the packs */
     Repeated(Path folder) {
@@ -54,12 +55,11 @@ final class Repeated implements Closeable {
             beginFile();
         }
         room -= length;
-        anyNew |= isNew;
-        anyHeld |= !isNew;
         if (!isNew) {
             write(bytes, offset, length);
             written += length;
         }
+        taken.incrementAndGet();
     }
 
     private void beginFile() {
@@ -74,8 +74,10 @@ final class Repeated implements Closeable {
         room = MOST_BYTES;
         files++;
         try {
-            file = new RandomAccessFile(path.toFile(), "rw");
-            Files.delete(path);
+            file = Disk.unnamed(path);
+            if (small == null) {
+                small = Disk.unnamed(path);
+            }
         } catch (IOException e) {
             // Each frame stands in its pack.
         }
@@ -101,24 +103,36 @@ final class Repeated implements Closeable {
         return file;
     }
 
-    /** Waits until the disk has it, as for a frame that is new; others go on writing meanwhile. */
-    void sync() {
-        synchronized (syncs) {
-            int times;
-            synchronized (this) {
-                // The pack's is the second one, where there was something new.
-                times = anyNew ? 1 : anyHeld ? 2 : 0;
-                anyNew = false;
-                anyHeld = false;
-                fsyncs += times;
+    /** How many frames it has taken. Waits for nothing. */
+    long taken() {
+        return taken.get();
+    }
+
+    /** Has the disk take what was written, in another thread; others go on writing meanwhile. The future does not fail. */
+    CompletableFuture<Void> sync() {
+        return CompletableFuture.runAsync(
+                () -> {
+                    fsyncs.incrementAndGet();
+                    RandomAccessFile open = write(new byte[1], 0, 1);
+                    if (open != null) {
+                        fsync(open);
+                    }
+                    var _ = lastFileSynced().join();
+                },
+                work -> Thread.ofPlatform().daemon().name("repeated-sync").start(work));
+    }
+
+    /** Takes as long as the fsync of a pack with one small frame. In a file of its own, which has nothing else to bring to the disk. */
+    void syncInPlaceOfPack() {
+        inPlaceOfPack.incrementAndGet();
+        RandomAccessFile open = small;
+        try {
+            if (open != null) {
+                open.write(0);
+                fsync(open);
             }
-            for (int i = 0; i < times; i++) {
-                RandomAccessFile open = write(new byte[1], 0, 1);
-                if (open != null) {
-                    fsync(open);
-                }
-                var _ = lastFileSynced().join();
-            }
+        } catch (IOException e) {
+            // As above.
         }
     }
 
@@ -135,7 +149,7 @@ final class Repeated implements Closeable {
     }
 
     synchronized Work work() {
-        return new Work(written, files, fsyncs);
+        return new Work(written, files, fsyncs.get(), inPlaceOfPack.get());
     }
 
     @Override
@@ -144,6 +158,10 @@ final class Repeated implements Closeable {
         if (file != null) {
             close(file);
             file = null;
+        }
+        RandomAccessFile open = small;
+        if (open != null) {
+            close(open);
         }
     }
 

@@ -64,17 +64,17 @@ class FolderChunkStoreTest extends ChunkStoreContractTest {
                 assertThat(repeated.work().files()).isEqualTo(1);
                 repeated.sent(frame, 0, 1, isNew);
                 assertThat(repeated.work().files()).isEqualTo(2);
-                repeated.sync();
+                repeated.sync().join();
             }
         }
     }
 
-    /** On a slow disk one fsync more would tell that one of many guesses is somebody's. */
+    /** On a slow disk one fsync more would tell that one of many guesses is somebody's; and a second one of the same file would carry all that was sent behind it. */
     @Test
     void aSyncOfAClientsFramesIsTwoFsyncsWhicheverWereNew() throws Exception {
         FolderChunkStore here = (FolderChunkStore) store;
         for (List<Integer> seeds : List.of(List.of(1, 2), List.of(2, 3), List.of(1, 3))) {
-            long before = here.repeatedWork().fsyncs();
+            Repeated.Work before = here.repeatedWork();
             LogPosition end = here.durableEnd();
             for (int seed : seeds) {
                 byte[] frame = Samples.dataFrame(sealer, seed, 100);
@@ -82,7 +82,9 @@ class FolderChunkStoreTest extends ChunkStoreContractTest {
             }
             int ofPack = here.sync().equals(end) ? 0 : 1;
             here.sync(); // nothing has come since
-            assertThat(here.repeatedWork().fsyncs() - before + ofPack).isEqualTo(2);
+            Repeated.Work after = here.repeatedWork();
+            assertThat(after.fsyncs() - before.fsyncs()).isEqualTo(1);
+            assertThat(after.inPlaceOfPack() - before.inPlaceOfPack() + ofPack).isEqualTo(1);
         }
     }
 
