@@ -211,7 +211,13 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
             }
             readAheadAt = isFar() ? System.nanoTime() : readAheadAt;
             session.store.blur();
-            send(frames);
+            // A client chooses when its session ends, and would count what was read until then.
+            if (!session.ended()) {
+                send(frames);
+            }
+        }
+        if (session.ended()) {
+            throw Sessions.ended(session.id);
         }
     }
 
@@ -227,6 +233,9 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
         while (!wanted.isEmpty()
                 && bytes < (gathered != null ? CONTENT_BYTES : GATHER_BYTES)
                 && (gathered != null || System.nanoTime() - began < GATHER_NANOS)) {
+            if (isFar() && !isContent(session, wanted.element())) {
+                break;
+            }
             announce(session, wanted);
             ChunkId id = wanted.remove();
             Source from = readAhead > 0 ? Source.MEMORY : source;
@@ -245,6 +254,11 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
         return bytes;
     }
 
+    /** A node waits for the next reply: to read it opens its children, and another stream could see when the chunks before it were read. */
+    private static boolean isContent(Sessions.Session session, ChunkId id) {
+        return !session.store.isShared(id);
+    }
+
     private boolean isFar() {
         return gathered != null && gathered != Source.MEMORY;
     }
@@ -260,7 +274,8 @@ final class ReadHandler implements StreamObserver<ReadRequest> {
         int bytes = 0;
         while (readAhead < next.size()
                 && bytes < mostBytes
-                && System.nanoTime() - began < mostNanos) {
+                && System.nanoTime() - began < mostNanos
+                && isContent(session, next.get(readAhead))) {
             ChunkId id = next.get(readAhead);
             try {
                 announce(session, next.subList(readAhead, next.size()));

@@ -188,4 +188,39 @@ class FolderStorageTest extends StorageContract {
                 ErrorDetail.Code.NOT_FOUND);
         assertThat(came).as("all before what is refused").isEqualTo(content.subList(0, 60));
     }
+
+    /** Either would be a clock without the wait. */
+    @Test
+    void nothingTellsHowFarAReadHasComeBeforeItsWait() throws Exception {
+        AtomicInteger reads = new AtomicInteger();
+        List<Integer> readsBeforeWaits = new CopyOnWriteArrayList<>();
+        service.sessions.agentTimes =
+                () -> new AnswerTimes(() -> 0, _ -> readsBeforeWaits.add(reads.get()));
+        StorageClient client = agent();
+        TestFrames.Piece piece = TestFrames.piece(1, 10, 100);
+        StorageSession backup = backup(client);
+        putAll(client, backup, piece.below());
+        assertThat(client.commitPiece(backup, piece.header()).missing()).isEmpty();
+        ChunkId header = TestFrames.id(piece.header());
+        StorageSession restore = restore(client, header);
+        client.read(restore, List.of(header, piece.belowIds().getLast()), (_, _) -> {});
+        store.onRead = reads::incrementAndGet;
+        readsBeforeWaits.clear();
+
+        client.read(restore, piece.belowIds(), (_, _) -> {});
+        assertThat(readsBeforeWaits).as("the node is read afterwards").containsExactly(10);
+
+        reads.set(0);
+        store.onRead =
+                () -> {
+                    if (reads.incrementAndGet() == 5) {
+                        client.closeSession(restore);
+                    }
+                };
+        List<ChunkId> came = new ArrayList<>();
+        refused(
+                () -> client.read(restore, piece.belowIds(), (id, _) -> came.add(id)),
+                ErrorDetail.Code.NOT_FOUND);
+        assertThat(came).isEmpty();
+    }
 }
