@@ -152,7 +152,12 @@ final class PutHandler implements StreamObserver<PutFrames> {
         offered = appended + frames.count();
         session.times.append(() -> {
             for (int i = 0; i < frames.count(); i++) {
-                session.store.append(frames.buffer, frames.offset(i), frames.length(i), taken);
+                int number =
+                        session.store.append(frames.buffer, frames.offset(i), frames.length(i));
+                if (number >= 0) {
+                    taken.add(number);
+                    sessions.took(session, number, frames.length(i));
+                }
             }
         });
         lock.lock();

@@ -25,8 +25,8 @@ interface SessionStore {
     /** Which of these the session lacks. */
     BitSet missing(List<ChunkId> ids) throws IOException;
 
-    /** Takes a DATA or NODE frame, not durable yet; notes in {@code pending} what {@link #acknowledge} needs. */
-    void append(byte[] frame, int offset, int length, FrameSet pending) throws IOException;
+    /** Takes a DATA or NODE frame, not durable yet. @return its number, for {@link #acknowledge}; -1 where the session needs none */
+    int append(byte[] frame, int offset, int length) throws IOException;
 
     /** Says that the sender hears now of these frames, which are durable; see {@link ClientView#acknowledge}. */
     default void acknowledge(FrameSet pending) {}
@@ -81,9 +81,9 @@ interface SessionStore {
             }
 
             @Override
-            public void append(byte[] frame, int offset, int length, FrameSet pending)
-                    throws IOException {
+            public int append(byte[] frame, int offset, int length) throws IOException {
                 var _ = store.append(session, frame, offset, length);
+                return -1;
             }
 
             @Override
@@ -260,9 +260,8 @@ interface SessionStore {
         }
 
         @Override
-        public void append(byte[] frame, int offset, int length, FrameSet pending)
-                throws IOException {
-            pending.add(view.append(frame, offset, length));
+        public int append(byte[] frame, int offset, int length) throws IOException {
+            return view.append(frame, offset, length);
         }
 
         @Override

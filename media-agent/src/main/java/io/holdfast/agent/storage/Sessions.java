@@ -171,6 +171,7 @@ final class Sessions {
         final AtomicLong bytes = new AtomicLong();
         final AtomicLong frameBytes = new AtomicLong();
         final AtomicInteger commits = new AtomicInteger();
+        final Resent resent = new Resent();
         volatile long lastUse;
         volatile boolean over;
 
@@ -379,6 +380,17 @@ final class Sessions {
         }
     }
 
+    /** Told of each frame that a client has sent, by its number in the store. Names one that keeps the disk busy with the same ones. */
+    void took(Session session, int frame, int bytes) {
+        if (session.spent.resent.isTooMuchWith(frame, bytes)) {
+            alarms.raise(
+                    session.peer.uri(),
+                    Alarms.BUSY,
+                    "Job %s sends the same chunks again and again, which slows all others. End it: holdfast jobs %1$s --cancel"
+                            .formatted(session.spent.job));
+        }
+    }
+
     private AnswerTimes times(PeerIdentity peer) {
         return peer.role().equals(PeerIdentity.AGENT)
                 ? times.computeIfAbsent(peer.id(), _ -> agentTimes.get())
@@ -432,6 +444,7 @@ final class Sessions {
     synchronized List<Long> endJobs(Collection<UUID> over) {
         for (UUID job : over) {
             spent(job).over = true;
+            spent(job).resent.forget();
         }
         open.values().stream().filter(session -> session.spent.over).toList().forEach(this::end);
         return over.stream().map(job -> spent(job).frameBytes.get()).toList();

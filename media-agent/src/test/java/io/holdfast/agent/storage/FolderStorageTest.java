@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.PutRequest;
+import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -187,6 +189,33 @@ class FolderStorageTest extends StorageContract {
                 () -> client.read(restore, broken, (id, _) -> came.add(id)),
                 ErrorDetail.Code.NOT_FOUND);
         assertThat(came).as("all before what is refused").isEqualTo(content.subList(0, 60));
+    }
+
+    /** It takes no room, so nothing else would ever end it. */
+    @Test
+    void aJobThatSendsTheSameAgainAndAgainIsNamed() throws Exception {
+        StorageClient client = agent();
+        byte[] frame = TestFrames.data(1, 1 << 20);
+        StorageSession first = backup(client);
+        putAll(client, first, List.of(frame, frame));
+        try (Sessions.Use use =
+                service.sessions.use(
+                        Wire.bytes(first.id()),
+                        new PeerIdentity(PKI.cluster, PeerIdentity.AGENT, "c1"),
+                        Set.of(Purpose.BACKUP))) {
+            // In the place of a gigabyte on the wire.
+            service.sessions.took(use.session(), 0, (int) Resent.FEW_BYTES - frame.length);
+        }
+        assertThat(alarms.alarms()).isEmpty();
+
+        client.closeSession(first);
+        putAll(client, backup(client), List.of(frame));
+        assertThat(alarms.alarms())
+                .singleElement()
+                .satisfies(alarm -> {
+                    assertThat(alarm.subject()).endsWith("/agent/c1");
+                    assertThat(alarm.kind()).isEqualTo("busy");
+                });
     }
 
     /** Either would be a clock without the wait. */
