@@ -3,6 +3,8 @@ package io.holdfast.agent.storage;
 import io.holdfast.chunk.Pace;
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.util.EnumMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
@@ -42,6 +44,7 @@ final class AnswerTimes {
 
     private final LongSupplier clock;
     private final LongConsumer waitUntil;
+    private final Map<Source, Long> dues = new EnumMap<>(Source.class);
     private final AtomicLong writes = new AtomicLong();
     private final AtomicLong acknowledged = new AtomicLong();
 
@@ -122,7 +125,19 @@ final class AnswerTimes {
      * and no memory: no answer is so late that only a slow read explains it.
      */
     void afterContent(Source source) {
-        waitUntil.accept(clock.getAsLong() + (long) (RANDOM.nextExponential() * source.nanos));
+        waitUntil.accept(due(source));
+    }
+
+    /** Streams that wait together end together: of many waits for the same chunk, the shortest would hide nothing. */
+    private synchronized long due(Source source) {
+        long now = clock.getAsLong();
+        return dues.compute(
+                source,
+                (_, due) ->
+                        due != null && due - now > 0
+                                ? due
+                                : Long.valueOf(
+                                        now + (long) (RANDOM.nextExponential() * source.nanos)));
     }
 
     private void pause(long since) {

@@ -72,6 +72,16 @@ class AnswerTimesTest {
         }
     }
 
+    @Test
+    void streamsThatWaitTogetherEndTogether() {
+        List<Long> dues = new ArrayList<>();
+        AnswerTimes agent = new AnswerTimes(() -> 0, dues::add);
+        for (int stream = 0; stream < 16; stream++) {
+            agent.afterContent(AnswerTimes.Source.BUCKET);
+        }
+        assertThat(dues).hasSize(16).containsOnly(dues.getFirst());
+    }
+
     /** So a read that took a tenth of the mean makes each late answer a tenth more likely, and none certain. */
     @Test
     void theWaitAfterContentHasNoMemory() throws Exception {

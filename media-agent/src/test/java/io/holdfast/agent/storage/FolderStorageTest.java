@@ -155,9 +155,9 @@ class FolderStorageTest extends StorageContract {
         LongConsumer wait =
                 due -> {
                     readsBeforeWaits.add(reads.get());
-                    waited.addAndGet(due);
+                    waited.set(due);
                 };
-        service.sessions.agentTimes = () -> new AnswerTimes(() -> 0, wait);
+        service.sessions.agentTimes = () -> new AnswerTimes(waited::get, wait);
         StorageClient client = agent();
         TestFrames.Piece piece = TestFrames.piece(1, 100, 100_000);
         StorageSession backup = backup(client);
@@ -175,11 +175,12 @@ class FolderStorageTest extends StorageContract {
         assertThat(came).isEqualTo(content);
         assertThat(readsBeforeWaits).hasSizeGreaterThan(1).startsWith(100);
 
-        waited.set(0);
+        long before = waited.get();
         for (int i = 0; i < 200; i++) {
             client.read(restore, content.getFirst());
         }
-        assertThat(waited.get() / 200).isGreaterThan(AnswerTimes.Source.BUCKET.nanos / 2);
+        assertThat((waited.get() - before) / 200)
+                .isGreaterThan(AnswerTimes.Source.BUCKET.nanos / 2);
 
         ChunkId absent = TestFrames.id(TestFrames.data(-1, 9));
         List<ChunkId> broken = new ArrayList<>(content);
