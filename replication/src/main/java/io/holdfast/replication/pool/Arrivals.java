@@ -60,6 +60,7 @@ final class Arrivals {
     private final PoolRecord record;
     private final InstantSource clock;
     private final SequencedMap<ChunkId, Arrival> latest = new LinkedHashMap<>();
+    private Instant showing = Instant.MIN;
 
     /** @param delays as {@link #secretDelay} */
     Arrivals(
@@ -98,7 +99,16 @@ final class Arrivals {
      */
     private Instant from(Proof proof, PoolResource pool) {
         boolean hasCompany = pool.map().nodes().contains(self) && pool.map().nodes().size() > 1;
-        return hasCompany && !proof.own() ? clock.instant().plus(delays.get()) : clock.instant();
+        return hasCompany && !proof.own() ? nextShowing() : clock.instant();
+    }
+
+    /** One for all pieces that wait: a client may commit the same twenty times, and would go by the shortest delay. */
+    private synchronized Instant nextShowing() {
+        Instant now = clock.instant();
+        if (!showing.isAfter(now) || showing.isAfter(now.plus(LONGEST_DELAY))) {
+            showing = now.plus(delays.get());
+        }
+        return showing;
     }
 
     private static String next(PoolResource pool) {
