@@ -79,12 +79,9 @@ final class AnswerTimes {
         }
     }
 
-    /**
-     * Syncs the store, and returns when the agent may hear of it.
-     *
-     * @param since when the newest of the frames came
-     */
-    void sync(long since, Work sync) throws IOException {
+    /** Syncs the store, and returns when the agent may hear of it. */
+    void sync(Work sync) throws IOException {
+        long since = clock.getAsLong();
         long covered = writes.get();
         sync.run();
         pause(since);

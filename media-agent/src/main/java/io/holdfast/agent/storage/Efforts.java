@@ -13,6 +13,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * How long a storage works for each agent while no backup comes in and no restore goes out. A question of a few bytes can have it
@@ -41,17 +42,25 @@ final class Efforts {
     /** For so long after it was last served, an agent counts as being there. */
     private static final long THERE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** For so long after a read for its restore, an agent is expected to ask for more. */
+    private static final long RESTORING_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     /** Streams of one agent that read manifests at once, outside of a restore: a disk is shared by reads, not by clients. */
     private static final int MANIFEST_READS = 2;
 
     private final Map<PeerIdentity, Effort> byAgent = new ConcurrentHashMap<>();
     private final Alarms alarms;
+    private final int unsyncedBytes;
     private final LongSupplier clock;
     private final LongConsumer rest;
 
-    /** @param rest returns after so many nanoseconds */
-    Efforts(Alarms alarms, LongSupplier clock, LongConsumer rest) {
+    /**
+     * @param unsyncedBytes the bound of each one's {@link Writes}
+     * @param rest returns after so many nanoseconds
+     */
+    Efforts(Alarms alarms, int unsyncedBytes, LongSupplier clock, LongConsumer rest) {
         this.alarms = alarms;
+        this.unsyncedBytes = unsyncedBytes;
         this.clock = clock;
         this.rest = rest;
     }
@@ -65,6 +74,7 @@ final class Efforts {
 
     /** The work for one peer, in all its sessions. */
     final class Effort {
+        final Writes writes = new Writes(unsyncedBytes, clock, rest, this::othersRestore);
         private final PeerIdentity peer;
         private final boolean bounded;
         private final Lock turn = new ReentrantLock(true);
@@ -73,6 +83,8 @@ final class Efforts {
         private int atWork;
         private long last = clock.getAsLong();
         private long told;
+        private int reads;
+        private long restoringUntil = last;
 
         /** From when nothing is left until half is back. */
         private boolean spent;
@@ -119,14 +131,36 @@ final class Efforts {
         long lent(AnswerTimes.Work read) throws IOException {
             return admitted(() -> {
                 long began = clock.getAsLong();
+                restoring(1);
                 try {
                     read.run();
                 } catch (IOException | RuntimeException e) {
                     wasted(clock.getAsLong() - began);
                     throw e;
+                } finally {
+                    restoring(-1);
                 }
                 return clock.getAsLong() - began;
             });
+        }
+
+        private synchronized void restoring(int more) {
+            reads += more;
+            restoringUntil = clock.getAsLong() + RESTORING_NANOS;
+        }
+
+        private synchronized boolean restores(long now) {
+            return reads > 0 || restoringUntil - now > 0;
+        }
+
+        private boolean othersRestore() {
+            long now = clock.getAsLong();
+            return bounded && isAnyOther(other -> other.restores(now));
+        }
+
+        private boolean isAnyOther(Predicate<Effort> so) {
+            return byAgent.values().stream()
+                    .anyMatch(other -> !other.peer.equals(peer) && so.test(other));
         }
 
         /** Counts time that was {@link #lent} after all: what was read may never have left. */
@@ -166,8 +200,7 @@ final class Efforts {
 
         private boolean hasCompany() {
             long now = clock.getAsLong();
-            return byAgent.values().stream()
-                    .anyMatch(other -> !other.peer.equals(peer) && other.isThere(now));
+            return isAnyOther(other -> other.isThere(now));
         }
 
         private synchronized boolean isThere(long now) {

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One stream of frames. The call's thread appends the frames of a request and only then asks for the
  * next, so one request is in memory. A second thread syncs behind it and acknowledges: while one fsync runs, frames
- * gather for the next. When too much is written and not yet durable, no more frames are asked for.
+ * gather for the next. When too much of the sender is not yet durable, its frames wait ({@link Writes}).
  *
  * <p>However a stream ends, what it has appended is synced before its place is free for another one.
  *
@@ -53,7 +53,6 @@ final class PutHandler implements StreamObserver<PutFrames> {
     private final Alarms alarms;
     private final Slots streams;
     private final Efforts.Effort effort;
-    private final long unsyncedBound;
     private final PeerIdentity peer;
     private final boolean agent;
     private final ServerCallStreamObserver<PutReply> replies;
@@ -65,9 +64,11 @@ final class PutHandler implements StreamObserver<PutFrames> {
     private long appended;
     private long durable;
     private long told;
-    private long unsyncedBytes;
-    private long heard;
-    private boolean paused;
+    private int unsyncedBytes;
+
+    /** Of the sender's {@link Writes}: the unsynced bytes, and those of the request that is being appended. */
+    private int roomTaken;
+
     private boolean halfClosed;
     private boolean ended;
 
@@ -81,7 +82,6 @@ final class PutHandler implements StreamObserver<PutFrames> {
             Alarms alarms,
             Slots streams,
             Efforts.Effort effort,
-            long unsyncedBound,
             PeerIdentity peer,
             ServerCallStreamObserver<PutReply> replies) {
         this.store = store;
@@ -90,7 +90,6 @@ final class PutHandler implements StreamObserver<PutFrames> {
         this.alarms = alarms;
         this.streams = streams;
         this.effort = effort;
-        this.unsyncedBound = unsyncedBound;
         this.peer = peer;
         this.agent = peer.role().equals(PeerIdentity.AGENT);
         this.replies = replies;
@@ -106,10 +105,10 @@ final class PutHandler implements StreamObserver<PutFrames> {
     public void onNext(PutFrames frames) {
         long now = System.nanoTime();
         try {
-            take(frames, now);
+            take(frames);
             frames.recycle(); // what is refused leaves nothing behind
         } catch (IOException | RuntimeException e) {
-            syncRest(now);
+            syncRest();
             if (use != null) {
                 use.session().times.beforeRefusal(now);
             }
@@ -117,7 +116,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
         }
     }
 
-    private void take(PutFrames frames, long now) throws IOException {
+    private void take(PutFrames frames) throws IOException {
         if (!frames.malformed.isEmpty()) {
             if (use != null) {
                 bar(use.session(), "A request is malformed: " + frames.malformed);
@@ -130,9 +129,6 @@ final class PutHandler implements StreamObserver<PutFrames> {
             current = begin(frames);
         }
         Sessions.Session session = current.session();
-        if (session.ended()) {
-            throw Sessions.ended(session.id);
-        }
         if (frames.sequence != appended + 1) {
             throw Errors.refused(
                     "Frame has sequence number " + frames.sequence + ", expected " + (appended + 1),
@@ -144,6 +140,10 @@ final class PutHandler implements StreamObserver<PutFrames> {
         for (int i = 0; i < frames.count(); i++) {
             frameBytes += frames.length(i);
             bytes += Math.max(LEAST_BYTES, counted.get(i).kind().room(frames.length(i)));
+        }
+        int room = takeRoom(bytes);
+        if (session.ended()) {
+            throw Sessions.ended(session.id);
         }
         session.send(frames.count(), bytes, frameBytes);
         requireRoom(session, counted, bytes);
@@ -164,16 +164,35 @@ final class PutHandler implements StreamObserver<PutFrames> {
         try {
             pending.addAll(taken);
             appended += frames.count();
-            heard = now;
-            unsyncedBytes += bytes;
-            paused = unsyncedBytes >= unsyncedBound;
+            unsyncedBytes += room;
             changed.signalAll();
-            if (!paused && !ended) {
+            if (!ended) {
                 replies.request(1);
             }
         } finally {
             lock.unlock();
         }
+    }
+
+    private int takeRoom(long bytes) {
+        int room = effort.writes.take(bytes);
+        lock.lock();
+        try {
+            roomTaken += room;
+            if (released) {
+                giveRoom(room);
+            }
+            return room;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Holds the lock. A stream that has ended has given all back. */
+    private void giveRoom(int bytes) {
+        int given = Math.min(bytes, roomTaken);
+        roomTaken -= given;
+        effort.writes.give(given);
     }
 
     /**
@@ -288,14 +307,14 @@ final class PutHandler implements StreamObserver<PutFrames> {
      * For a stream that breaks off; in the call's thread, so nothing is appended meanwhile. Else a client could leave frames
      * in the store's memory, stream after stream, that nobody syncs. It takes as long as an acknowledgement.
      */
-    private void syncRest(long since) {
+    private void syncRest() {
         Sessions.Use current = use;
         if (current == null || offered <= durable()) {
             return;
         }
         offered = 0;
         try {
-            current.session().times.sync(since, store::sync);
+            effort.writes.sync(() -> current.session().times.sync(store::sync));
         } catch (IOException | RuntimeException e) {
             log.warn("Frames of a stream that broke off are not synced: {}", e.getMessage());
         }
@@ -345,7 +364,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
     }
 
     private void cancelled() {
-        syncRest(System.nanoTime());
+        syncRest();
         end();
     }
 
@@ -367,7 +386,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
     private void syncAll(Sessions.Session session) {
         try {
             while (awaitWork()) {
-                syncOnce(session);
+                effort.writes.sync(() -> syncOnce(session));
             }
         } catch (IOException | RuntimeException e) {
             fail(e);
@@ -387,7 +406,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
                 changed.await();
             }
             long nanos = GATHER_NANOS;
-            while (!ended && !halfClosed && !paused && unsyncedBytes < GATHER_BYTES && nanos > 0) {
+            while (!ended && !halfClosed && unsyncedBytes < GATHER_BYTES && nanos > 0) {
                 nanos = changed.awaitNanos(nanos);
             }
             if (!ended && halfClosed && appended == durable) {
@@ -404,32 +423,25 @@ final class PutHandler implements StreamObserver<PutFrames> {
     private void syncOnce(Sessions.Session session) throws IOException {
         FrameSet covered;
         long target;
-        long bytes;
-        long since;
+        int bytes;
         lock.lock();
         try {
             target = appended;
             bytes = unsyncedBytes;
-            since = heard;
             covered = pending;
             pending = new FrameSet();
         } finally {
             lock.unlock();
         }
-        session.times.sync(since, store::sync);
+        session.times.sync(store::sync);
         session.store.acknowledge(covered);
         sessions.weigh(session);
         lock.lock();
         try {
             durable = target;
             unsyncedBytes -= bytes;
-            if (!ended) {
-                tellIfRoom();
-                if (paused && unsyncedBytes < unsyncedBound) {
-                    paused = false;
-                    replies.request(1);
-                }
-            }
+            giveRoom(bytes);
+            tellIfRoom();
         } finally {
             lock.unlock();
         }
@@ -484,6 +496,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
     private void release() {
         if (use != null && !released) {
             released = true;
+            giveRoom(roomTaken);
             use.close();
             streams.give(peer);
         }

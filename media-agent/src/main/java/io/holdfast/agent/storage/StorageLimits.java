@@ -10,8 +10,8 @@ import java.time.Duration;
  * @param putStreams streams of frames at once, each with one request of up to 8 MiB in memory
  * @param readStreams streams of reads at once
  * @param calls that are no streams at once
- * @param unsyncedBytes of one put stream, written and not yet fsynced, after which it takes no more
- *     frames until they are durable
+ * @param unsyncedBytes written and not yet acknowledged: of one client in all its streams, and of each stream of a
+ *     node. More frames wait
  * @param clients that it takes to use all of this up: each has that part of the sessions, streams and
  *     calls, and at least one
  */
@@ -21,11 +21,11 @@ public record StorageLimits(
         int putStreams,
         int readStreams,
         int calls,
-        long unsyncedBytes,
+        int unsyncedBytes,
         int clients) {
     /** For a storage process with a heap of 512 MiB. */
     public static final StorageLimits DEFAULT =
-            new StorageLimits(256, Duration.ofMinutes(30), 32, 64, 256, 64L << 20, 4);
+            new StorageLimits(256, Duration.ofMinutes(30), 32, 64, 256, 64 << 20, 4);
 
     /** The same with another {@code sessionIdle}. */
     public StorageLimits sessionIdle(Duration other) {

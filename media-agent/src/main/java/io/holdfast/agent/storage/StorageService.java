@@ -223,7 +223,8 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         limits.readStreams(),
                         limits.each(limits.readStreams()));
         this.calls = new Slots("calls", limits.calls(), limits.each(limits.calls()));
-        this.efforts = new Efforts(alarms, nanoClock, LockSupport::parkNanos);
+        this.efforts =
+                new Efforts(alarms, limits.unsyncedBytes(), nanoClock, LockSupport::parkNanos);
         this.buffers = new BufferPool(limits.putStreams());
         this.sweeper =
                 Executors.newSingleThreadScheduledExecutor(
@@ -325,7 +326,6 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                 alarms,
                 putStreams,
                 efforts.of(PeerIdentity.current()),
-                limits.unsyncedBytes(),
                 PeerIdentity.current(),
                 (ServerCallStreamObserver<PutReply>) replies);
     }

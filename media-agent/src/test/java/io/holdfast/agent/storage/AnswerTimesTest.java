@@ -29,7 +29,7 @@ class AnswerTimesTest {
         for (long disk : List.of(0L, PAUSE_NANOS - 1, 3 * PAUSE_NANOS)) {
             List<Long> tenths = new ArrayList<>();
             for (int i = 0; i < 1_000; i++) {
-                long took = took(() -> times.sync(now, () -> now += disk));
+                long took = took(() -> times.sync(() -> now += disk));
                 tenths.add(Math.floorDiv(took - Math.max(disk, PAUSE_NANOS), PAUSE_NANOS / 10));
             }
             assertThat(tenths).containsOnly(0L, 1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L);
@@ -41,16 +41,16 @@ class AnswerTimesTest {
         times.append(() -> {});
         assertThat(commitTakes()).isGreaterThanOrEqualTo(PAUSE_NANOS);
         assertThat(took(() -> times.beforeRefusal(now))).isGreaterThanOrEqualTo(PAUSE_NANOS);
-        times.sync(now, () -> {});
+        times.sync(() -> {});
         assertThat(commitTakes()).isEqualTo(7);
         assertThat(took(() -> times.beforeRefusal(now))).isZero();
     }
 
     @Test
     void aSyncDoesNotCoverWhatIsAppendedMeanwhile() throws Exception {
-        times.append(() -> times.sync(now, () -> {}));
+        times.append(() -> times.sync(() -> {}));
         assertThat(commitTakes()).isGreaterThanOrEqualTo(PAUSE_NANOS);
-        times.sync(now, () -> times.append(() -> {}));
+        times.sync(() -> times.append(() -> {}));
         assertThat(commitTakes()).isGreaterThanOrEqualTo(PAUSE_NANOS);
     }
 

@@ -21,6 +21,7 @@ class EffortsTest {
     private final Efforts efforts =
             new Efforts(
                     (subject, _, _) -> named.add(subject),
+                    1 << 20,
                     () -> now,
                     nanos -> {
                         rested += nanos;
@@ -87,6 +88,36 @@ class EffortsTest {
         }
         works(of(PeerIdentity.STORAGE, "d1"), 1_000, SECOND);
         assertThat(named).isEmpty();
+    }
+
+    @Test
+    void aSlowDiskIsLeftAloneAsLongAsASyncTookWhileAnotherRestores() throws IOException {
+        one.writes.sync(() -> now += SECOND);
+        var _ = one.lent(() -> {});
+        one.writes.sync(() -> now += SECOND);
+        assertThat(rested).as("nobody else restores").isZero();
+
+        Efforts.Effort other = of(PeerIdentity.AGENT, "other");
+        var _ = other.lent(() -> {});
+        one.writes.sync(() -> now += 2 * AnswerTimes.PAUSE_NANOS);
+        long afterSlowOne = rested;
+        assertThat(afterSlowOne).isEqualTo(SECOND - 2 * AnswerTimes.PAUSE_NANOS);
+
+        var _ = other.lent(() -> {});
+        one.writes.sync(() -> {});
+        assertThat(rested).as("a fast disk needs no rest").isEqualTo(afterSlowOne);
+    }
+
+    @Test
+    void shortSyncsThatOverlapCountAsOne() throws IOException {
+        long each = AnswerTimes.PAUSE_NANOS;
+        one.writes.sync(() -> {
+            now += 2 * each;
+            one.writes.sync(() -> now += each);
+        });
+        var _ = of(PeerIdentity.AGENT, "other").lent(() -> {});
+        one.writes.sync(() -> {});
+        assertThat(rested).isEqualTo(each);
     }
 
     @Test

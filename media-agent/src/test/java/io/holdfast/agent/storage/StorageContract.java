@@ -580,7 +580,7 @@ abstract class StorageContract {
     }
 
     @Test
-    void storageTakesNoMoreThanItsBoundUnsynced() throws Exception {
+    void storageTakesNoMoreThanItsBoundUnsyncedFromAllStreamsOfAClient() throws Exception {
         CountDownLatch disk = new CountDownLatch(1);
         store.onSync =
                 () -> {
@@ -594,9 +594,10 @@ abstract class StorageContract {
         StorageSession session = backup(client);
         AtomicLong appended = new AtomicLong();
         store.onAppend = appended::incrementAndGet;
-        try (StorageClient.PutStream put = client.put(session)) {
+        try (StorageClient.PutStream put = client.put(session);
+                StorageClient.PutStream beside = client.put(session)) {
             for (int i = 0; i < 10; i++) {
-                put.put(TestFrames.data(i, 400_000)); // bound: 1 MiB
+                (i % 2 == 0 ? put : beside).put(TestFrames.data(i, 300_000)); // bound: 1 MiB
             }
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
             while (appended.get() < 3 && System.nanoTime() < deadline) {
@@ -606,6 +607,7 @@ abstract class StorageContract {
             assertThat(appended.get()).isEqualTo(3);
             disk.countDown();
             put.finish();
+            beside.finish();
             assertThat(appended.get()).isEqualTo(10);
         }
     }

@@ -331,7 +331,7 @@ class ShipperTest {
                         peerGuard,
                         member(PeerIdentity.STORAGE, "d1"),
                         Set::of,
-                        new StorageLimits(sessions, Duration.ofHours(1), 32, 64, 64, 64L << 20, 1),
+                        new StorageLimits(sessions, Duration.ofHours(1), 32, 64, 64, 64 << 20, 1),
                         (_, _, _) -> {});
         open.add(few);
         AtomicInteger refused = new AtomicInteger();
