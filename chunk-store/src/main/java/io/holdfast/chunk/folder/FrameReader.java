@@ -24,7 +24,7 @@ record FrameReader(
     byte[] readForClient(ChunkId id) throws StoreException {
         ChunkIndex.Located at = whole(id);
         if (at.kind() == FrameKind.DATA) {
-            return home.chunkForClient(at, () -> fromPack(at));
+            return Carriers.aside(() -> home.chunkForClient(at, () -> fromPack(at)));
         }
         byte[] copy = copies.read(at);
         return copy != null ? copy : fromPack(at);
