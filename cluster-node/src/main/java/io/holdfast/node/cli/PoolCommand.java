@@ -1,5 +1,8 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
@@ -12,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -29,6 +33,8 @@ final class PoolCommand extends ApiCommand {
     /** What a new device with storages takes from the device that one of them serves. */
     static final Set<String> INHERITED = Set.of("ip", "storage", "location");
 
+    private static final int MOST_NAMED = 5;
+
     @Option(
             names = "--wait",
             paramLabel = "SECONDS",
@@ -43,8 +49,17 @@ final class PoolCommand extends ApiCommand {
      * @param storage its address in identifiers, at its site
      * @param state {@code steady}, {@code moving} or {@code draining}
      * @param version of the map by which chunks are sent
+     * @param openBackups while it is draining: the oldest ones, which may still send to a member that leaves
      */
-    record Shown(String storage, String state, long version, List<Member> members) {}
+    record Shown(
+            String storage,
+            String state,
+            long version,
+            List<Member> members,
+            List<OpenBackup> openBackups) {}
+
+    /** A backup that has not ended. */
+    record OpenBackup(UUID job, String client, Moment started) {}
 
     /**
      * One of its storages.
@@ -72,7 +87,10 @@ final class PoolCommand extends ApiCommand {
             pools = pools(cluster);
         }
         StatusView status = cluster.read(api -> api.status());
-        List<Shown> shown = pools.stream().map(pool -> shown(pool, status.stores())).toList();
+        List<Shown> shown =
+                pools.stream()
+                        .map(pool -> shown(pool, status.stores(), openBackups(pool, cluster)))
+                        .toList();
         output.result(
                 shown,
                 shown.isEmpty()
@@ -84,6 +102,18 @@ final class PoolCommand extends ApiCommand {
     private static List<PoolResource> pools(ClusterClient cluster) {
         return cluster.read(api -> api.resources(Resource.Type.POOL.word())).stream()
                 .map(view -> PoolResource.of(view.toResource()))
+                .toList();
+    }
+
+    private static List<OpenBackup> openBackups(PoolResource pool, ClusterClient cluster) {
+        if (!pool.state().equals("draining")) {
+            return List.of();
+        }
+        var open = new Requests.JobFilter(null, JobView.State.OPEN, Integer.MAX_VALUE);
+        return cluster.read(api -> api.jobs(open)).reversed().stream()
+                .filter(job -> job.kind().equals("backup"))
+                .limit(MOST_NAMED)
+                .map(job -> new OpenBackup(job.id(), job.clientName(), job.started()))
                 .toList();
     }
 
@@ -127,7 +157,7 @@ final class PoolCommand extends ApiCommand {
         return Endpoint.parse(endpoint).host();
     }
 
-    static Shown shown(PoolResource pool, List<StatusView.Store> stores) {
+    static Shown shown(PoolResource pool, List<StatusView.Store> stores, List<OpenBackup> open) {
         List<Member> members = new ArrayList<>();
         for (PoolMap.Member member : pool.members()) {
             String node = member.node();
@@ -152,10 +182,11 @@ final class PoolCommand extends ApiCommand {
                             store.packBytes(),
                             store.freeBytes()));
         }
-        return new Shown(pool.storage().toString(), pool.state(), pool.map().version(), members);
+        return new Shown(
+                pool.storage().toString(), pool.state(), pool.map().version(), members, open);
     }
 
-    private static String text(List<Shown> pools) {
+    static String text(List<Shown> pools) {
         Text.Table table =
                 new Text.Table("POOL", "STATE", "NODE", "SITE", "IS", ">SHARE", ">HOLDS", ">FREE");
         for (Shown pool : pools) {
@@ -171,7 +202,21 @@ final class PoolCommand extends ApiCommand {
                         member.reachable() ? Text.bytes(member.freeBytes()) : "-");
             }
         }
-        return table.toString();
+        List<String> open =
+                pools.stream()
+                        .flatMap(pool -> pool.openBackups().stream())
+                        .distinct()
+                        .map(one ->
+                                "  %s  of %s, since %s"
+                                        .formatted(
+                                                one.job(), one.client(), Text.time(one.started())))
+                        .toList();
+        return open.isEmpty()
+                ? table.toString()
+                : table
+                        + "\nA member leaves when the backups that may send to it have ended. The oldest that are open:\n"
+                        + String.join("\n", open)
+                        + "\nTo end one: holdfast jobs ID --cancel";
     }
 
     /** The fields of a new device, with those that it takes from the device which one of its storages serves already. */
