@@ -60,6 +60,10 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
     private static final Pattern KEY = Pattern.compile("[A-Za-z][A-Za-z0-9_-]{0,63}");
     private static final String PARAM_RESERVED = ",?%";
     static final String LOCATION_RESERVED = "?%";
+
+    /** More than any IPv6 address has. Nothing is searched further than needed: a stranger chooses the text. */
+    private static final int MOST_BRACKETED_CHARS = 48;
+
     private static final String HEX = "0123456789ABCDEF";
 
     /** Copies the list and checks every part and the length of the printed form. */
@@ -209,8 +213,8 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
             if (c == ':') {
                 last = i;
             } else if (c == '[') {
-                int close = text.indexOf(']', i);
-                if (close > 0 && close < to && Hosts.isIpv6(text.substring(i + 1, close))) {
+                int close = text.indexOf(']', i, Math.min(to, i + MOST_BRACKETED_CHARS));
+                if (close > 0 && Hosts.isIpv6(text.substring(i + 1, close))) {
                     i = close;
                 }
             }
@@ -242,8 +246,8 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
         if (Hosts.isIpv6(text.substring(from, to))) {
             throw new FormatException(WHAT, text, from, "brackets around the IPv6 address");
         }
-        int colon = text.indexOf(':', from);
-        return colon >= 0 && colon < to && KEY.matcher(text.substring(from, colon)).matches()
+        int colon = text.indexOf(':', from, to);
+        return colon >= 0 && KEY.matcher(text.substring(from, colon)).matches()
                 ? new Param.KeyValue(
                         text.substring(from, colon),
                         decode(text, skipSpaces(text, colon + 1, to), to))
@@ -259,11 +263,11 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
     }
 
     static String decode(String text, int from, int to) {
-        int percent = text.indexOf('%', from);
-        if (percent < 0 || percent >= to) {
+        if (text.indexOf('%', from, to) < 0) {
             return text.substring(from, to);
         }
         StringBuilder out = new StringBuilder(to - from);
+        ByteBuffer bytes = ByteBuffer.allocate((to - from) / 3 + 1);
         int i = from;
         while (i < to) {
             if (text.charAt(i) != '%') {
@@ -272,7 +276,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
                 continue;
             }
             int run = i;
-            ByteBuffer bytes = ByteBuffer.allocate((to - i) / 3 + 1);
+            bytes.clear();
             while (run < to && text.charAt(run) == '%') {
                 int high = run + 1 < to ? hex(text.charAt(run + 1)) : -1;
                 int low = run + 2 < to ? hex(text.charAt(run + 2)) : -1;
