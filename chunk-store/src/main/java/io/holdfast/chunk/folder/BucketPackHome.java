@@ -58,7 +58,8 @@ final class BucketPackHome implements PackHome {
         this.settings = settings;
         this.opener = opener;
         this.shelf = new NodeShelf(folder.resolve(FolderPackHome.PACKS), this);
-        this.fetched = new FetchedChunks(folder.resolve(FolderPackHome.PACKS));
+        this.fetched =
+                new FetchedChunks(folder.resolve(FolderPackHome.PACKS), FetchedChunks.MOST_BYTES);
     }
 
     synchronized Bucket bucket() throws IOException {

@@ -14,17 +14,18 @@ import org.jspecify.annotations.Nullable;
  * had; it would not hide hundreds, and the {@link BucketCache} is soon pushed out (ADR 34). A storage also reads a restore's chunks twice.
  *
  * <p>The file has a table, in which a secret hash of a frame's number leads to its offset, and behind that a ring of frames. Each is checked by
- * its id, so nothing has to be taken out, and nothing here throws. Thread-safe.
+ * its id, so nothing has to be taken out, and nothing here throws. Thread-safe; called {@linkplain Carriers#aside aside}.
  */
 final class FetchedChunks {
     private static final int PLACE_BITS = 22;
-    private static final long TABLE_BYTES = (long) Long.BYTES << PLACE_BITS;
-    private static final long MOST_RING_BYTES = 2L << 30;
+    static final long TABLE_BYTES = (long) Long.BYTES << PLACE_BITS;
+    static final long MOST_BYTES = 2L << 30;
 
     /** Calls of {@link #clearIfIdle}, which come once a minute. */
     static final int IDLE_CALLS = 10;
 
     private final Path folder;
+    private final long mostBytes;
     private final long factor = new SecureRandom().nextLong() | 1;
     private @Nullable RandomAccessFile file;
     private long ringBytes;
@@ -32,8 +33,12 @@ final class FetchedChunks {
     private int idle;
     private boolean closed;
 
-    /** @param folder on whose disk the file is to be; it takes a tenth of the free room at most */
-    FetchedChunks(Path folder) {
+    /**
+     * @param folder on whose disk the file is to be
+     * @param mostBytes of the file, with its table; it also takes a tenth of the free room at most
+     */
+    FetchedChunks(Path folder, long mostBytes) {
+        this.mostBytes = mostBytes;
         this.folder = folder;
     }
 
@@ -43,35 +48,38 @@ final class FetchedChunks {
 
     /** A frame, checked by its id; null when it has to be fetched. */
     byte @Nullable [] read(ChunkIndex.Located at) {
-        byte[] frame = new byte[at.frameBytes()];
         try {
-            Carriers.lendTo(() -> fill(at, frame));
+            byte[] frame = kept(at);
+            return frame != null && Frame.id(frame).equals(at.id()) ? frame : null;
         } catch (IOException e) {
             return null;
         }
-        return Frame.id(frame).equals(at.id()) ? frame : null;
     }
 
-    private synchronized void fill(ChunkIndex.Located at, byte[] frame) throws IOException {
+    /** What stands where the frame was put, if it was. */
+    private synchronized byte @Nullable [] kept(ChunkIndex.Located at) throws IOException {
         idle = 0;
         RandomAccessFile open = file;
+        if (open == null) {
+            return null;
+        }
         byte[] entry = new byte[Long.BYTES];
-        if (open != null) {
-            open.seek(entry(at));
-            open.readFully(entry);
-        }
+        open.seek(entry(at));
+        open.readFully(entry);
         long offset = ByteBuffer.wrap(entry).getLong();
-        if (open == null || offset < TABLE_BYTES) {
-            throw new IOException("It was not fetched lately");
+        if (offset < TABLE_BYTES) {
+            return null;
         }
+        byte[] frame = new byte[at.frameBytes()];
         open.seek(offset);
         open.readFully(frame);
+        return frame;
     }
 
     /** Keeps a frame, in the place of the oldest ones. */
     void add(ChunkIndex.Located at, byte[] frame) {
         try {
-            Carriers.lendTo(() -> write(at, frame));
+            write(at, frame);
         } catch (IOException e) {
             // It is fetched again. Of a disk that is full or fails, others tell.
         }
@@ -83,7 +91,7 @@ final class FetchedChunks {
         }
         RandomAccessFile open = file;
         if (open == null) {
-            ringBytes = Math.min(MOST_RING_BYTES, Files.getFileStore(folder).getUsableSpace() / 10);
+            ringBytes = Math.min(mostBytes, Files.getFileStore(folder).getUsableSpace() / 10);
             if (ringBytes < TABLE_BYTES) {
                 return;
             }
