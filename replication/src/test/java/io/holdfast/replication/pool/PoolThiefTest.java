@@ -195,6 +195,26 @@ class PoolThiefTest {
         assertThat(pool.at("b").leveller.sight(later).pieces().test(header)).isTrue();
     }
 
+    /** Else he commits twenty, and goes by the shortest delay. */
+    @Test
+    void piecesThatWaitTogetherAreSeenTogether() throws IOException {
+        Duration first = Duration.ofMinutes(10);
+        TestFrames.Piece second = TestFrames.ofAnother(2, 30, 20);
+        pool.delay = first;
+        for (TestFrames.Piece piece : List.of(guess, second)) {
+            try (TestPool.Job job = pool.beginAt(piece, "a")) {
+                job.send(piece.below());
+                assertThat(job.commit(piece)).isEmpty();
+            }
+            pool.settle();
+            pool.delay = Duration.ZERO;
+        }
+        Leveller member = pool.at("b").leveller;
+        ChunkId id = Frame.id(second.header());
+        assertThat(member.sight(Instant.now()).pieces().test(id)).isFalse();
+        assertThat(member.sight(Instant.now().plus(first)).pieces().test(id)).isTrue();
+    }
+
     @Test
     void norWhereTheOtherSiteSendsThePieceBack() throws IOException {
         pool.delay = Duration.ofMinutes(10);
