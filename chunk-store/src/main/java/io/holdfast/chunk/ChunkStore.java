@@ -109,6 +109,17 @@ public interface ChunkStore extends AutoCloseable {
      */
     List<Tailed> tail(LogPosition from, int maxFrames) throws IOException;
 
+    /**
+     * The bytes of frames that clients have sent and the store held, since it was opened: those that would be durable, and stand
+     * before the first frame after a position, had they been new. The line to the other site gets {@link Filler} for them.
+     */
+    default long repeatedBytes(LogPosition upTo) {
+        return 0;
+    }
+
+    /** Takes {@link Filler}: about as much work as {@link #append} and the next {@link #sync} have with a new frame, and nothing stays. It counts as one of the {@link #repeatedBytes}: so a shipper asks back, as it offers a new frame back, and has too little for filler. */
+    default void passOver(byte[] frame, int offset, int length) {}
+
     /** One entry of {@link #tail}: headers only; read the bytes with {@link #read}. */
     record Tailed(
             ChunkId id,

@@ -497,6 +497,18 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     @Override
+    public long repeatedBytes(LogPosition upTo) {
+        return repeated.places.total() == 0 ? 0 : repeated.places.before(index.firstAfter(upTo));
+    }
+
+    @Override
+    public void passOver(byte[] frame, int offset, int length) {
+        var _ = index.held(Frame.id(frame, offset, length));
+        repeated.places.add(index.size(), 1);
+        repeated.sent(frame, offset, length, false);
+    }
+
+    @Override
     public Stretch stretch(LogPosition from, LogPosition to) {
         return index.stretch(from, to);
     }
@@ -581,9 +593,7 @@ public final class FolderChunkStore implements CollectedStore {
         @Override
         public int append(byte[] frame, int offset, int length) throws IOException {
             FrameKind kind = requireNoPiece(frame, offset, length);
-            PackWriter.Appended done = writer.append(session, true, kind, frame, offset, length);
-            repeated.sent(frame, offset, length, done.isNew());
-            return index.first(done.number());
+            return index.first(writer.appendSent(session, kind, frame, offset, length));
         }
 
         @Override

@@ -232,6 +232,17 @@ final class PackWriter {
         }
     }
 
+    /** Appends a client's frame, with the same work for the disk whether or not the log has it. */
+    int appendSent(UUID session, FrameKind kind, byte[] frame, int offset, int length)
+            throws IOException {
+        Appended done = append(session, true, kind, frame, offset, length);
+        if (!done.isNew()) {
+            repeated.places.add(index.size(), length);
+        }
+        repeated.sent(frame, offset, length, done.isNew());
+        return done.number();
+    }
+
     /** The tail's frames do not count, so this begins where a pack has ended, and no client knows when. */
     private boolean isSyncOverdue() {
         return tail != null
@@ -361,6 +372,7 @@ final class PackWriter {
         OpenPack current = tail;
         long currentEnd = current == null ? 0 : current.end;
         long sent = repeated.taken();
+        long repeatedBytes = repeated.places.total();
         boolean anySent = sent > sentSynced;
         boolean anyNew = target > index.durable() || newNames || !sealing.isEmpty();
         CompletableFuture<Void> held = CompletableFuture.completedFuture(null);
@@ -416,6 +428,7 @@ final class PackWriter {
             current.durableEnd = currentEnd;
         }
         index.publish(target);
+        repeated.places.synced(repeatedBytes);
         durableEnd = target == 0 ? LogPosition.START : index.get(target - 1).after();
         if (!indexed.isEmpty()) {
             index.keepUp();

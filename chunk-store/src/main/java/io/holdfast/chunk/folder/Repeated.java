@@ -29,6 +29,9 @@ final class Repeated implements Closeable {
      */
     record Work(long bytes, long files, long fsyncs, long inPlaceOfPack) {}
 
+    /** Of what clients have sent. */
+    final RepeatedPlaces places = new RepeatedPlaces();
+
     private final Path path;
     private final AtomicLong taken = new AtomicLong();
     private final AtomicLong fsyncs = new AtomicLong();

@@ -9,6 +9,7 @@ import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.ContextCheck;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.Filler;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.StoreException;
@@ -274,9 +275,13 @@ final class PutHandler implements StreamObserver<PutFrames> {
         List<Share.Counted> counted = new ArrayList<>(frames.count());
         for (int i = 0; i < frames.count(); i++) {
             try {
-                counted.add(
-                        Share.Counted.of(
-                                Frame.parse(frames.buffer, frames.offset(i), frames.length(i))));
+                Frame.Header header =
+                        Frame.parse(frames.buffer, frames.offset(i), frames.length(i));
+                if (agent && Filler.is(header)) {
+                    // The other site would drop it, and never have his piece whole.
+                    throw new StoreException.Corrupt("Not a frame: its domain is that of filler");
+                }
+                counted.add(Share.Counted.of(header));
             } catch (StoreException.Corrupt e) {
                 bar(session, String.valueOf(e.getMessage()));
                 throw e;

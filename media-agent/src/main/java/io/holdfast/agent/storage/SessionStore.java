@@ -3,6 +3,8 @@ package io.holdfast.agent.storage;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientView;
+import io.holdfast.chunk.Filler;
+import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.Payer;
 import io.holdfast.chunk.ShareProof;
@@ -82,7 +84,11 @@ interface SessionStore {
 
             @Override
             public int append(byte[] frame, int offset, int length) throws IOException {
-                var _ = store.append(session, frame, offset, length);
+                if (Filler.is(Frame.parse(frame, offset, length))) {
+                    store.passOver(frame, offset, length);
+                } else {
+                    var _ = store.append(session, frame, offset, length);
+                }
                 return -1;
             }
 

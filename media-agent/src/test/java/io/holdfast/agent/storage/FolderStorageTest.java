@@ -10,6 +10,7 @@ import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.Filler;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import java.io.IOException;
@@ -66,6 +67,14 @@ class FolderStorageTest extends StorageContract {
         assertThat(refused(() -> backup(agent()), ErrorDetail.Code.REFUSED))
                 .hasMessageContaining("has sent what is no frame");
         putAll(agent(), otherJob, List.of(frame));
+    }
+
+    /** The other site would drop it, so no piece that names it could ever be shipped. */
+    @Test
+    void anAgentSendsNoFiller() throws Exception {
+        byte[] filler = Filler.of(100);
+        assertThat(putting(request(backup(agent()), filler))).isEqualTo(ErrorDetail.Code.CORRUPT);
+        assertThat(store.holds(TestFrames.id(filler))).isFalse();
     }
 
     @Test

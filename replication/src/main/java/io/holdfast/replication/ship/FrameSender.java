@@ -6,6 +6,7 @@ import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.Filler;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.HeldWalk;
@@ -67,6 +68,7 @@ final class FrameSender implements Overtaker.Line {
     private final CatchUpMeter meter;
     private final Overtaker overtaker;
     private final PeerRoom room;
+    private final Rounds rounds;
     private final Connection connection;
     private LogPosition next;
     private long sent;
@@ -79,6 +81,7 @@ final class FrameSender implements Overtaker.Line {
             CatchUpMeter meter,
             Overtaker overtaker,
             PeerRoom room,
+            Rounds rounds,
             Connection connection) {
         this.local = local;
         this.peerName = peerName;
@@ -87,6 +90,7 @@ final class FrameSender implements Overtaker.Line {
         this.meter = meter;
         this.overtaker = overtaker;
         this.room = room;
+        this.rounds = rounds;
         this.connection = connection;
         this.next = book.resume();
     }
@@ -123,16 +127,20 @@ final class FrameSender implements Overtaker.Line {
     }
 
     /**
-     * Ships the frames that follow {@link #next}, in order, until the shipper is paused or closed.
+     * Ships the frames that follow {@link #next}, in order, and their filler, until the shipper is paused or closed.
      *
      * @return false when one must wait for room at the peer
      */
-    boolean ship(List<ChunkStore.Tailed> batch) throws IOException {
+    boolean ship(Rounds.Round round) throws IOException {
+        List<ChunkStore.Tailed> batch = round.frames();
         List<ChunkId> ids = new ArrayList<>(batch.size());
         batch.forEach(frame -> ids.add(frame.id()));
+        if (ids.isEmpty()) {
+            ids.add(Frame.id(Filler.of(0))); // filler begins with a question, as frames do
+        }
         var _ = overtaker.takeTurn(this); // also where the first frame fails again and again
         BitSet missing = missing(ids);
-        if (!missing.isEmpty() && yieldsToPieces()) {
+        if (!batch.isEmpty() && !missing.isEmpty() && yieldsToPieces()) {
             return true;
         }
         for (int i = 0; i < batch.size() && connection.goOn(); i++) {
@@ -141,6 +149,7 @@ final class FrameSender implements Overtaker.Line {
                 meter.movedAhead(frame.after(), frame.frameBytes());
             }
             if (frame.kind() == FrameKind.PIECE) {
+                fill(local.repeatedBytes(next)); // the line is quiet while the peer proves a piece
                 piece(frame, missing.get(i));
             } else if (missing.get(i)) {
                 if (!takeRoom(PeerRoom.LOG, frame.kind().room(frame.frameBytes()))) {
@@ -158,8 +167,23 @@ final class FrameSender implements Overtaker.Line {
                 missing = missing(ids);
             }
         }
+        fill(round.repeated());
         connection.put().flush();
         return true;
+    }
+
+    /** Sends the filler that is due; none where a frame would wait for room. */
+    private void fill(long repeated) throws IOException {
+        for (long left = rounds.filler(repeated);
+                left >= Filler.LEAST_BYTES && connection.goOn(); ) {
+            byte[] filler = Filler.of(left);
+            var _ = Frame.id(filler); // as a frame is checked when it is read
+            if (!takeRoom(PeerRoom.LOG, filler.length)) {
+                return;
+            }
+            sent = connection.put().put(filler);
+            left -= filler.length;
+        }
     }
 
     /** Where the rest of the log does not fit at the peer, or may be a revoked client's flood, complete backups go first. @return whether one had a turn */

@@ -12,13 +12,13 @@ import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -58,11 +58,6 @@ public final class Shipper implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Shipper.class);
     private static final Duration CALM = Duration.ofSeconds(30);
     private static final Duration SAVE_EVERY = Duration.ofSeconds(1);
-
-    /** How long a growing log is let grow before its end is offered, unless it has grown by so much. */
-    private static final Duration GATHER = Duration.ofMillis(20);
-
-    private static final long GATHER_BYTES = 2 << 20;
     private static final int RETRY_GROWTH = 60;
 
     /** A backlog is long from so many times what may be in flight: a gigabyte. */
@@ -98,6 +93,7 @@ public final class Shipper implements AutoCloseable {
 
     private final Overtaker overtaker;
     private final PeerRoom room;
+    private final Rounds rounds;
     private final SlowCommits slow;
     private final Context.CancellableContext calls = Context.ROOT.withCancellation();
     private final Thread thread;
@@ -177,6 +173,8 @@ public final class Shipper implements AutoCloseable {
                         options.retryDamage(),
                         () -> turns.getAsLong());
         this.room = new PeerRoom(options.retryDamage(), System::nanoTime);
+        this.rounds =
+                new Rounds(local, options.batchFrames(), System::nanoTime, new SecureRandom());
         this.slow =
                 peer instanceof PoolClient
                         ? SlowCommits.atPool(options.retryDamage(), System::nanoTime)
@@ -530,7 +528,8 @@ public final class Shipper implements AutoCloseable {
             this.session = session;
             this.put = put;
             this.sender =
-                    new FrameSender(local, peerName, client, book, meter, overtaker, room, this);
+                    new FrameSender(
+                            local, peerName, client, book, meter, overtaker, room, rounds, this);
         }
 
         @Override
@@ -570,17 +569,20 @@ public final class Shipper implements AutoCloseable {
             boolean waited = false;
             sender.retry();
             while (goOn() && System.nanoTime() - openedAt < options.sessionAge().toNanos()) {
-                List<ChunkStore.Tailed> batch = local.tail(sender.next(), options.batchFrames());
-                if (batch.isEmpty()) {
+                Rounds.Round round = rounds.from(sender.next());
+                if (rounds.isEmpty(round)) {
                     idle();
-                } else if (waited || isWorthARound(batch)) {
+                } else if (rounds.rests(sender.next())) {
+                    keepInTouch();
+                    restUnlessStopped(options.poll());
+                } else if (waited || rounds.isWorthIt(round)) {
                     waited = false;
-                    if (!sender.ship(batch)) {
+                    if (!sender.ship(round)) {
                         overtakeOnly();
                     }
                 } else {
                     waited = true;
-                    restUnlessStopped(GATHER);
+                    restUnlessStopped(rounds.gathering());
                 }
                 long durable = put.durableSequence();
                 if (durable > before) {
@@ -591,14 +593,6 @@ public final class Shipper implements AutoCloseable {
                 meter.reached(book.position());
                 saveCursor(false);
             }
-        }
-
-        /** A round costs both sites a call: a job's last frames and a full hand are worth one at once. */
-        private boolean isWorthARound(List<ChunkStore.Tailed> batch) {
-            return batch.size() == options.batchFrames()
-                    || batch.getLast().kind() == FrameKind.PIECE
-                    || batch.stream().mapToLong(ChunkStore.Tailed::frameBytes).sum()
-                            >= GATHER_BYTES;
         }
 
         /** The log waits for room, until it is time to ask the peer again. */
@@ -632,14 +626,7 @@ public final class Shipper implements AutoCloseable {
             }
         }
 
-        /** All has been sent: wait for acknowledgements, growth, or the time to look after things. */
-        private void idle() throws IOException {
-            put.awaitDurable(sender.sent());
-            book.durable(sender.sent());
-            overtaker.forget();
-            room.level();
-            advanced();
-            meter.reached(book.position());
+        private void keepInTouch() throws IOException {
             long now = System.nanoTime();
             if (now - heardAt >= (calm ? CALM : options.heartbeat()).toNanos()) {
                 StoreStatus peer = client.status();
@@ -652,6 +639,18 @@ public final class Shipper implements AutoCloseable {
                 }
                 contacted(incarnation);
             }
+        }
+
+        /** All has been sent: wait for acknowledgements, growth, or the time to look after things. */
+        private void idle() throws IOException {
+            put.awaitDurable(sender.sent());
+            book.durable(sender.sent());
+            overtaker.forget();
+            room.level();
+            advanced();
+            meter.reached(book.position());
+            keepInTouch();
+            long now = System.nanoTime();
             if (now - expectedAt >= options.retryDamage().toNanos()) {
                 expectedAt = now;
                 sender.giveExpected(expected.get(), options.batchFrames());
@@ -673,7 +672,7 @@ public final class Shipper implements AutoCloseable {
             saveCursor(true);
             lock.lock();
             try {
-                if (local.durableEnd().compareTo(sender.next()) <= 0) {
+                if (!rounds.hasGrown(sender.next())) {
                     restUnlessStopped(calm ? options.heartbeat() : options.poll());
                 }
             } finally {
