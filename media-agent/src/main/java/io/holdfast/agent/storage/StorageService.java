@@ -113,7 +113,6 @@ public final class StorageService implements BindableService, JobSessions, AutoC
 
     private final ChunkStore store;
     private final Supplier<Set<String>> deviceIps;
-    private final StorageLimits limits;
 
     private final TlsMaterial tls;
 
@@ -194,7 +193,6 @@ public final class StorageService implements BindableService, JobSessions, AutoC
             EpochNamespace namespace) {
         this.store = store;
         this.deviceIps = deviceIps;
-        this.limits = limits;
         this.alarms = alarms;
 
         this.tls = tls;
