@@ -36,8 +36,9 @@ final class Rounds {
      * One offer to the peer.
      *
      * @param repeated {@link ChunkStore#repeatedBytes} at its end
+     * @param full whether more frames would not have been taken
      */
-    record Round(List<ChunkStore.Tailed> frames, long repeated) {}
+    record Round(List<ChunkStore.Tailed> frames, long repeated, boolean full) {}
 
     private static final class Rest {
         long until;
@@ -66,11 +67,12 @@ final class Rounds {
         return (long) (secrets.nextExponential() * mean);
     }
 
-    /** The round that begins at a position. */
+    /** The round that begins at a position. It takes a secret number of frames: only new ones count, and a client sees where a round ends. */
     Round from(LogPosition next) throws IOException {
-        List<ChunkStore.Tailed> frames = local.tail(next, batchFrames);
-        return new Round(
-                frames, local.repeatedBytes(frames.isEmpty() ? next : frames.getLast().after()));
+        int most = batchFrames + secrets.nextInt(-batchFrames / 2, batchFrames / 2 + 1);
+        List<ChunkStore.Tailed> frames = local.tail(next, most);
+        LogPosition end = frames.isEmpty() ? next : frames.getLast().after();
+        return new Round(frames, local.repeatedBytes(end), frames.size() == most);
     }
 
     /** Whether there is neither a frame nor filler in it. */
@@ -87,7 +89,7 @@ final class Rounds {
     boolean isWorthIt(Round round) {
         List<ChunkStore.Tailed> frames = round.frames;
         long bytes = frames.stream().mapToLong(ChunkStore.Tailed::frameBytes).sum();
-        return frames.size() == batchFrames
+        return round.full
                 || !frames.isEmpty() && frames.getLast().kind() == FrameKind.PIECE
                 || bytes + Math.max(0, round.repeated - dealtWith) >= GATHER_BYTES;
     }

@@ -8,7 +8,9 @@ import io.holdfast.chunk.folder.FolderChunkStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -28,7 +30,7 @@ class RoundsTest {
     @BeforeEach
     void open(@TempDir Path folder) throws IOException {
         store = FolderChunkStore.open(folder, FolderChunkStore.Options.DEFAULT);
-        rounds = new Rounds(store, 2, () -> now, new SplittableRandom(1));
+        rounds = new Rounds(store, 1, () -> now, new SplittableRandom(1));
     }
 
     @AfterEach
@@ -95,6 +97,19 @@ class RoundsTest {
         assertThat(rounds.isEmpty(round)).isFalse();
         assertThat(rounds.filler(round.repeated())).isLessThan(Filler.LEAST_BYTES);
         assertThat(store.inventory()).isEmpty();
+    }
+
+    /** Else he fills a round but for one frame, and sees whether his guess pushes a large one into the next. */
+    @Test
+    void aRoundEndsAfterASecretNumberOfFrames() throws IOException {
+        send(TestFrames.piece(2, 200, 100).chunks());
+        store.sync();
+        Rounds large = new Rounds(store, 100, () -> now, new SplittableRandom(1));
+        Set<Integer> sizes = new TreeSet<>();
+        for (int i = 0; i < 200; i++) {
+            sizes.add(large.from(LogPosition.START).frames().size());
+        }
+        assertThat(sizes).hasSizeGreaterThan(50).allMatch(size -> size >= 50 && size <= 150);
     }
 
     @Test
