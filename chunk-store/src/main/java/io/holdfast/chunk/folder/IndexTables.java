@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The rows of all frames of a store, by number and by id: tables that follow one another as their packs do. Thread-safe.
  *
- * <p>New frames go into a table in the heap. When that has {@code runFrames} rows, the next pack begins another one.
+ * <p>New frames go into a table in the heap. When that has {@code runFrames} rows, or a secret part of a quarter fewer, the next pack begins another one.
  * All upkeep is one step, which writes a run and puts it in the place of some neighbours:
  *
  * <pre>
@@ -142,10 +142,12 @@ final class IndexTables {
 
     /** Begins a pack after all others. @return whether that has ended a table */
     synchronized boolean begin(int pack) {
+        // Smaller ones are for tests, which want to know where they end.
+        int enough = runFrames < WORTH_A_THREAD ? runFrames : HeapTable.secretlyFull(runFrames);
         boolean another =
                 parts.isEmpty()
                         || parts.getLast().isRun()
-                        || parts.getLast().table.size() >= runFrames;
+                        || parts.getLast().table.size() >= enough;
         if (another) {
             Numbering numbering = new Numbering(end(), new BitSet());
             append(new Part(new HeapTable(salts.nextLong()), numbering, pack));

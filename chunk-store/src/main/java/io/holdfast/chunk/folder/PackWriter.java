@@ -64,7 +64,8 @@ final class PackWriter {
             this.sequence = sequence;
             this.name = name;
             this.file = file;
-            this.entries = new ArrayList<>(entries);
+            this.entries = new ArrayList<>(RANDOM.nextInt(1024, 2048)); // grows at secret sizes
+            this.entries.addAll(entries);
             this.end = end;
             this.durableEnd = durableEnd;
         }
