@@ -176,6 +176,7 @@ final class FrameSender implements Overtaker.Line {
     private void fill(long repeated) throws IOException {
         for (long left = rounds.filler(repeated);
                 left >= Filler.LEAST_BYTES && connection.goOn(); ) {
+            var _ = overtaker.takeTurn(this);
             byte[] filler = Filler.of(left);
             var _ = Frame.id(filler); // as a frame is checked when it is read
             if (!takeRoom(PeerRoom.LOG, filler.length)) {
