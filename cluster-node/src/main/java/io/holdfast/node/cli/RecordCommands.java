@@ -116,7 +116,11 @@ final class RecordCommands {
         return example.split(" ", 2)[0];
     }
 
-    /** One of them. */
+    private static boolean isNamed(ResourceView resource, String nameOrId) {
+ return resource.name().equals(nameOrId) || resource.id().toString().equals(nameOrId);
+ }
+
+ /** One of them. */
     private abstract static class Verb extends ApiCommand {
         final Kind kind;
         final AlertCommand.Secret secret = new AlertCommand.Secret();
@@ -183,7 +187,7 @@ final class RecordCommands {
         final ResourceView named(ClusterClient cluster, String name) {
             List<ResourceView> all = all(cluster);
             return all.stream()
-                    .filter(r -> r.name().equals(name) || r.id().toString().equals(name))
+                    .filter(r -> isNamed(r, name))
                     .findFirst()
                     .orElseThrow(() ->
                             new Problem(
@@ -290,7 +294,8 @@ final class RecordCommands {
                     command,
                     "Change "
                             + one()
-                            + ". What is not named stays; an empty value, '', takes one away.",
+                            + ". What is not named stays; an empty value, '', takes one away."
+ + (kind == Kind.POLICY ? " With --retention, a policy that does not exist is made." : ""),
                     kind.example());
             takeFields(command, false);
         }
@@ -304,8 +309,13 @@ final class RecordCommands {
                         "Nothing to set for " + kind.called(name) + ".",
                         "See: " + spec.qualifiedName() + " --help");
             }
-            ResourceView old = named(cluster, name);
-            Map<String, String> words = new LinkedHashMap<>(kind.words(old.toResource()));
+            if (kind == Kind.POLICY && given.containsKey("retention") && all(cluster).stream().noneMatch(r -> isNamed(r, name))) {
+ output.note("There is no policy " + name + " yet: making it.");
+ return write(cluster, output, confirmation,
+   RecordPlan.change(new RecordFile.Entry(kind, name, given, "", 1), Optional.empty(), Jobs::newId).orElseThrow());
+ }
+ ResourceView old = named(cluster, name);
+ Map<String, String> words = new LinkedHashMap<>(kind.words(old.toResource()));
             words.putAll(given);
             Optional<RecordPlan.Change> change =
                     RecordPlan.change(

@@ -13,15 +13,19 @@ import io.holdfast.standard.CronSchedule;
 import io.holdfast.standard.RehearsalResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ScheduleResource;
+import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** Plays a failover through beside production. */
 @Command(
@@ -41,7 +45,8 @@ import picocli.CommandLine.Parameters;
         subcommands = {
             RehearseCommand.Listing.class,
             RehearseCommand.Show.class,
-            RehearseCommand.Schedule.class
+            RehearseCommand.Schedule.class,
+            RehearseCommand.Enrol.class
         },
         footer = {
             "",
@@ -205,6 +210,33 @@ final class RehearseCommand extends ApiCommand {
                         "There is no time zone '" + zone + "'.",
                         "Name one such as UTC or Europe/Berlin.");
             }
+        }
+    }
+
+    /** Kept for scripts that were written when rehearsals needed certificates of their own. */
+    @Command(
+            name = "enrol",
+            description =
+                    "Not needed any more: every node gets its certificate for rehearsals when it is enrolled. Changes nothing.",
+            footer = {"", "Example: holdfast rehearse enrol /srv/holdfast"})
+    static final class Enrol implements Callable<Integer> {
+        @Parameters(index = "0", paramLabel = "DIR", description = "The folder that init made.")
+        @SuppressWarnings("UnusedVariable") // old scripts pass it
+        private Path cluster = Path.of("");
+
+        @Option(names = "--json", description = "Print one JSON value on stdout.")
+        private boolean json;
+
+        @Spec private CommandSpec spec = CommandSpec.create();
+
+        @Override
+        public Integer call() {
+            List<String> enrolled = List.of();
+            new Output(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
+                    .result(
+                            enrolled,
+                            "This command is not needed any more: every node has its certificate for rehearsals. Nothing was changed.");
+            return ExitCode.DONE;
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.holdfast.node.service;
 
+import com.google.common.math.LongMath;
 import com.google.common.primitives.Bytes;
 import io.holdfast.agent.files.ListJob;
 import io.holdfast.agent.files.PathBytes;
@@ -13,6 +14,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The entries of a data piece that an agent lists, as many as one answer holds: whoever owns the agent
@@ -78,6 +80,9 @@ final class Listed {
                 e.getSize(),
                 e.getLinkTarget().isEmpty()
                         ? null
-                        : PathBytes.text(e.getLinkTarget().toByteArray()));
+                        : PathBytes.text(e.getLinkTarget().toByteArray()),
+                LongMath.saturatedAdd(
+                        TimeUnit.MICROSECONDS.toNanos(e.getMtimeMicros()),
+                        Math.clamp(e.getMtimeExtraNanos(), 0, 999)));
     }
 }

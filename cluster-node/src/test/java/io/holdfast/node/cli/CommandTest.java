@@ -391,6 +391,37 @@ class CommandTest {
     }
 
     @Test
+    void policySetMakesAPolicyThatDoesNotExist() throws IOException {
+        Result made =
+                asked(
+                        "policy",
+                        "set",
+                        "yearly",
+                        "--green-at",
+                        "dr-data",
+                        "--retention",
+                        "yearly 10",
+                        "--retention-dr",
+                        "forever",
+                        "--json");
+        assertThat(made.code()).as(made.err()).isZero();
+        assertThat(made.err()).contains("There is no policy yearly yet: making it.");
+        assertThat(made.json().at("/result/name").asText()).isEqualTo("yearly");
+        assertThat(made.json().at("/result/info/greenAt").asText()).isEqualTo("dr-data");
+        assertThat(made.json().at("/result/info/retention").asText()).isEqualTo("yearly 10");
+        assertThat(asked("policy", "remove", "yearly").code()).isZero();
+    }
+
+    @Test
+    void rehearseEnrolIsAcceptedAndNotNeeded() throws IOException {
+        Result text = holdfast("rehearse", "enrol", cluster.toString());
+        assertThat(text.code()).as(text.err()).isZero();
+        assertThat(text.out()).contains("not needed");
+        assertThat(holdfast("rehearse", "enrol", cluster.toString(), "--json").json().toString())
+                .isEqualTo("[]");
+    }
+
+    @Test
     void groupsAndSchedulesAreMadeAndChanged() throws IOException {
         assertThat(
                         asked(

@@ -158,6 +158,7 @@ public final class ListJob {
                 .setUid(entry.attributes().uid())
                 .setGid(entry.attributes().gid())
                 .setMtimeMicros(entry.attributes().modified().micros())
+                .setMtimeExtraNanos(entry.attributes().modified().nanos() % 1_000)
                 .setSize(entry.size())
                 .setLinkTarget(bytes(target))
                 .build();

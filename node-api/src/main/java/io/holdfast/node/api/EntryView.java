@@ -1,5 +1,6 @@
 package io.holdfast.node.api;
 
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param mtimeMicros modification time, microseconds since 1970
  * @param size bytes
  * @param linkTarget of a symbolic link
+ * @param mtimeNanos modification time, nanoseconds since 1970; the nearest 64-bit value outside the years 1678 to 2261
  */
 public record EntryView(
         String path,
@@ -23,7 +25,28 @@ public record EntryView(
         int gid,
         long mtimeMicros,
         long size,
-        @Nullable String linkTarget) {
+        @Nullable String linkTarget,
+        long mtimeNanos) {
+    /** A node of 0.2 sends no nanoseconds: they are then those of the microseconds. */
+    public EntryView {
+        if (mtimeNanos == 0) {
+            mtimeNanos = TimeUnit.MICROSECONDS.toNanos(mtimeMicros);
+        }
+    }
+
+    /** An entry whose time is known to the microsecond. */
+    public EntryView(
+            String path,
+            String type,
+            int mode,
+            int uid,
+            int gid,
+            long mtimeMicros,
+            long size,
+            @Nullable String linkTarget) {
+        this(path, type, mode, uid, gid, mtimeMicros, size, linkTarget, 0);
+    }
+
     /** What stands at the end of a list that is not whole. */
     public static EntryView more(int listed) {
         String text =

@@ -1,7 +1,9 @@
 package io.holdfast.node.api;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,6 +90,12 @@ public record StatusView(
         notes = List.copyOf(notes);
         needs = List.copyOf(needs);
         alarms = List.copyOf(alarms);
+    }
+
+    /** Sentences that a person should read: those of the needs, then the notes. */
+    @JsonProperty(value = "warnings", access = JsonProperty.Access.READ_ONLY)
+    public List<String> warnings() {
+        return Stream.concat(needs.stream().map(Need::what), notes.stream()).toList();
     }
 
     /**
