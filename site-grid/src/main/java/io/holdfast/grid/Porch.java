@@ -1,7 +1,7 @@
 package io.holdfast.grid;
 
 import io.holdfast.agent.Listening;
-import io.holdfast.agent.tls.OpenConnections;
+import io.holdfast.agent.tls.ConnectionLimiter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The ports of one Ignite node, which has none of its own. Who does not come from a member's address is accepted and closed. Who
- * does, shakes hands here, within the bounds of {@link OpenConnections} and in its {@link Turn}. Only whom the {@link Door} lets in is handed on.
+ * does, shakes hands here, within the bounds of a {@link ConnectionLimiter} and in its {@link Turn}. Only whom the {@link Door} lets in is handed on.
  * Thread-safe.
  */
 final class Porch implements AutoCloseable {
@@ -38,7 +38,6 @@ final class Porch implements AutoCloseable {
     private final SSLContext tls;
     private final String host;
     private final Predicate<InetAddress> ofMember;
-    private final OpenConnections strangers = new OpenConnections();
     private final Map<InetAddress, Semaphore> turns = new ConcurrentHashMap<>();
     private final Set<ServerSocket> ports = ConcurrentHashMap.newKeySet();
 
@@ -86,11 +85,22 @@ final class Porch implements AutoCloseable {
             server.close();
             throw new SocketException("The grid is left");
         }
-        Thread.ofPlatform().name("grid-" + port).daemon().start(() -> accept(server, members));
+        Thread.ofPlatform()
+                .name("grid-" + port)
+                .daemon()
+                .start(() -> {
+                    try (var limiter =
+                            ConnectionLimiter.of(
+                                    server.getLocalSocketAddress(),
+                                    ConnectionLimiter.MAX_PENDING)) {
+                        accept(server, limiter, members);
+                    }
+                });
         return server;
     }
 
-    private void accept(ServerSocket server, Consumer<SSLSocket> members) {
+    private void accept(
+            ServerSocket server, ConnectionLimiter limiter, Consumer<SSLSocket> members) {
         long told = System.nanoTime() - TELL_NANOS;
         while (!server.isClosed()) {
             try {
@@ -101,15 +111,21 @@ final class Porch implements AutoCloseable {
                                     turns.computeIfAbsent(
                                             socket.getInetAddress(), _ -> new Semaphore(1, true)),
                                     socket);
-                    var stranger =
-                            strangers.met(
+                    var connection =
+                            limiter.accept(
                                     socket.getRemoteSocketAddress(),
                                     () -> {
                                         drop(socket);
                                         turn.cancel();
                                     });
+                    if (connection == null) {
+                        drop(socket);
+                        continue;
+                    }
+                    // Turn paces the address, and lets a member in during a flood from its host.
+                    connection.exemptFromRate();
                     hold(socket);
-                    Thread.startVirtualThread(() -> greet(socket, turn, stranger, members));
+                    Thread.startVirtualThread(() -> greet(socket, turn, connection, members));
                     continue;
                 }
                 drop(socket);
@@ -132,7 +148,7 @@ final class Porch implements AutoCloseable {
     private void greet(
             Socket plain,
             Turn turn,
-            OpenConnections.Connection stranger,
+            ConnectionLimiter.Connection connection,
             Consumer<SSLSocket> members) {
         SSLSocket socket;
         try {
@@ -148,7 +164,7 @@ final class Porch implements AutoCloseable {
             return;
         } finally {
             turn.end();
-            stranger.closed();
+            connection.release();
         }
         open.removeIf(Socket::isClosed);
         members.accept(socket);

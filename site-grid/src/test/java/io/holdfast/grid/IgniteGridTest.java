@@ -11,7 +11,7 @@ import ch.qos.logback.core.AppenderBase;
 import io.holdfast.agent.grid.Grid;
 import io.holdfast.agent.grid.Grids;
 import io.holdfast.agent.pki.CertificateAuthority;
-import io.holdfast.agent.tls.OpenConnections;
+import io.holdfast.agent.tls.ConnectionLimiter;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import java.io.IOException;
@@ -231,12 +231,12 @@ class IgniteGridTest {
     private static void floodLeavesFew(int port) throws Exception {
         List<Socket> flood = new ArrayList<>();
         try {
-            for (int n = 0; n < OpenConnections.STRANGERS + 50; n++) {
+            for (int n = 0; n < ConnectionLimiter.MAX_PENDING + 50; n++) {
                 flood.add(new Socket(A, port, InetAddress.getByName(B), 0));
             }
             await(() ->
                     flood.stream().filter(IgniteGridTest::isOpen).count()
-                            <= OpenConnections.STRANGERS);
+                            <= ConnectionLimiter.MAX_PENDING);
             assertThat(flood).anyMatch(IgniteGridTest::isOpen);
         } finally {
             for (Socket socket : flood) {

@@ -1,6 +1,5 @@
 package io.holdfast.node.people;
 
-import io.holdfast.agent.tls.WaitingLine;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.InstantSource;

@@ -1,7 +1,6 @@
 package io.holdfast.node.rest;
 
-import io.holdfast.agent.tls.Doorman;
-import io.holdfast.agent.tls.OpenConnections;
+import io.holdfast.agent.tls.ConnectionLimiter;
 import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer.ChannelRole;
@@ -15,38 +14,30 @@ import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.LastHttpContent;
-import io.netty.util.AttributeKey;
 import io.netty.util.ReferenceCountUtil;
 
 /**
- * Bounds the connections of a server at which everybody may shake hands. A connection is a stranger's until it has shown a
- * session. Strangers make way for each other, and those who are known for each other, as {@link OpenConnections} says. A
- * connection carries one request at a time, as a browser's does, and has a {@link RequestDeadline}; {@link HeadParts} and
- * {@link TlsRecords} bound its memory and its work. A stranger's ends after {@value #OF_STRANGER} answers, so that what he can ask is paced
- * with his connections. Thread-safe.
+ * Limits the connections of a port that needs no client certificate. For its {@link ConnectionLimiter}, a connection has
+ * authenticated once it has shown a session; until then it gets {@value #OF_STRANGER} answers, so that the limit on handshakes
+ * also limits anonymous requests. A connection carries one request at a time and has a {@link RequestDeadline}; {@link
+ * HeadParts} and {@link TlsRecords} limit its memory and CPU time. Thread-safe.
  */
 public final class Browsers implements NettyServerCustomizer {
     static final int OF_STRANGER = 16;
 
-    private static final AttributeKey<Runnable> WELCOME = AttributeKey.valueOf("holdfast.welcome");
+    /** Fewer than at other ports, since each may hold a request in the heap. */
+    private static final int MAX_PENDING = 256;
 
-    private final OpenConnections strangers = new OpenConnections(Doorman.AT_ONCE);
-    private final OpenConnections known = new OpenConnections();
     private final StrangersBytes sent = new StrangersBytes();
-    private final TlsRecords records = new TlsRecords(System::nanoTime);
 
-    /** A connection has shown a session: no flood of strangers takes its place. */
+    /** A connection has shown a session, so no flood can evict it any more. */
     public static void welcome(Channel channel, String who) {
-        Runnable once = channel.attr(WELCOME).getAndSet(null);
-        if (once != null) {
-            once.run();
-            Connections.proven(channel, who);
-        }
+        Connections.authenticate(channel, who);
     }
 
     @Override
     public NettyServerCustomizer specializeForChannel(Channel channel, ChannelRole role) {
-        return Connections.customizer(this, channel, role, this::bound);
+        return Connections.customizer(this, channel, role, MAX_PENDING, this::bound);
     }
 
     private void bound(Channel channel) {
@@ -56,20 +47,7 @@ public final class Browsers implements NettyServerCustomizer {
                 .addAfter(codec, null, new RequestDeadline())
                 .addAfter(codec, null, new OneAtATime());
         HeadParts.bound(channel.pipeline());
-        records.bound(channel, () -> channel.attr(WELCOME).get() != null);
-        OpenConnections.Connection stranger = count(strangers, channel);
-        channel.attr(WELCOME)
-                .set(() -> {
-                    stranger.closed();
-                    count(known, channel);
-                });
-    }
-
-    private static OpenConnections.Connection count(OpenConnections among, Channel channel) {
-        OpenConnections.Connection one =
-                among.met(channel.remoteAddress(), () -> Connections.cut(channel));
-        channel.closeFuture().addListener(_ -> one.closed());
-        return one;
+        TlsRecords.bound(channel);
     }
 
     /** Cuts whoever asks before the last answer has begun, or sends what would have to be unpacked. */
@@ -101,7 +79,8 @@ public final class Browsers implements NettyServerCustomizer {
         public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
             if (message instanceof HttpResponse response) {
                 asked = false;
-                if (context.channel().attr(WELCOME).get() != null && ++answers >= OF_STRANGER) {
+                if (!Connections.of(context.channel()).isAuthenticated()
+                        && ++answers >= OF_STRANGER) {
                     response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
                     last = true;
                 }

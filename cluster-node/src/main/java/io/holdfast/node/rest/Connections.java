@@ -1,8 +1,7 @@
 package io.holdfast.node.rest;
 
 import io.holdfast.agent.Alarms;
-import io.holdfast.agent.tls.Doorman;
-import io.holdfast.agent.tls.OpenConnections;
+import io.holdfast.agent.tls.ConnectionLimiter;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.micronaut.context.event.BeanCreatedEvent;
 import io.micronaut.context.event.BeanCreatedEventListener;
@@ -16,20 +15,13 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import jakarta.inject.Singleton;
-import java.security.cert.CertificateException;
-import java.security.cert.X509Certificate;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds what connections can take from the node. A {@link Doorman} is asked before anything is made for one, and {@link
- * OpenConnections} which of those stay that have not finished the handshake. Each has a {@link RequestDeadline}. A peer
- * may have {@value #MAX_OF_PEER}.
+ * Limits the connections of the REST API: the port has a {@link ConnectionLimiter}, a peer may have {@value #MAX_OF_PEER}
+ * connections, and each has a {@link RequestDeadline}. The static parts serve the console, the portal and the join port, too.
  */
 @Singleton
 final class Connections
@@ -40,13 +32,12 @@ final class Connections
     private static final Set<String> ROLES =
             Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR, PeerIdentity.PORTAL);
 
-    /** Of each connection that was let in. */
-    private static final AttributeKey<Doorman.Guest> GUEST = AttributeKey.valueOf("holdfast.guest");
+    /** Set on every accepted channel. */
+    static final AttributeKey<ConnectionLimiter.Connection> CONNECTION =
+            AttributeKey.valueOf("holdfast.connection");
 
     private final Alarms alarms;
-    private final OpenConnections strangers = new OpenConnections();
     private final StrangersBytes sent = new StrangersBytes();
-    private final Map<PeerIdentity, Integer> peers = new ConcurrentHashMap<>();
 
     Connections(Alarms alarms) {
         this.alarms = alarms;
@@ -61,14 +52,18 @@ final class Connections
 
     @Override
     public NettyServerCustomizer specializeForChannel(Channel channel, ChannelRole role) {
-        return customizer(this, channel, role, this::bound);
+        return customizer(this, channel, role, ConnectionLimiter.MAX_PENDING, this::bound);
     }
 
-    /** Puts the {@link Door} before a listener, and has each connection bounded once its pipeline stands. */
+    /** Puts an {@link Acceptor} before a listener, and has each connection bounded once its pipeline stands. */
     static NettyServerCustomizer customizer(
-            NettyServerCustomizer all, Channel channel, ChannelRole role, Consumer<Channel> bound) {
+            NettyServerCustomizer all,
+            Channel channel,
+            ChannelRole role,
+            int maxPending,
+            Consumer<Channel> bound) {
         if (role == ChannelRole.LISTENER) {
-            channel.pipeline().addFirst(new Door());
+            channel.pipeline().addFirst(new Acceptor(maxPending));
         }
         return role != ChannelRole.CONNECTION
                 ? all
@@ -87,13 +82,9 @@ final class Connections
                         "request-deadline",
                         new RequestDeadline());
         SslHandler tls = channel.pipeline().get(SslHandler.class);
-        OpenConnections.Connection stranger =
-                strangers.met(channel.remoteAddress(), () -> cut(channel));
-        channel.closeFuture().addListener(_ -> stranger.closed());
         sent.bound(channel.pipeline());
         tls.handshakeFuture()
                 .addListener(shaken -> {
-                    stranger.closed();
                     if (shaken.isSuccess()) {
                         admit(channel, tls);
                     }
@@ -102,16 +93,21 @@ final class Connections
 
     /** Not within the handshake: anybody can show another's certificate there, and the alarm would name that one. */
     private void admit(Channel channel, SslHandler tls) {
-        PeerIdentity peer = identity(tls);
-        if (ROLES.contains(peer.role())) {
-            guest(channel).ifPresent(guest -> guest.proven(peer));
-            count(channel, peer);
+        PeerIdentity peer = PeerIdentity.of(tls.engine().getSession());
+        if (!ROLES.contains(peer.role())) {
+            of(channel).reject(peer);
+            alarms.raise(
+                    peer.uri(),
+                    Alarms.REQUEST,
+                    "Refused " + peer + ": the REST API is for operators, nodes and portals");
+        } else if (of(channel).authenticate(peer, MAX_OF_PEER)) {
             return;
+        } else if (of(channel).isPending()) {
+            alarms.raise(
+                    peer.uri(),
+                    Alarms.REQUEST,
+                    "Refused a connection of " + peer + ": it has " + MAX_OF_PEER + " open");
         }
-        alarms.raise(
-                peer.uri(),
-                Alarms.REQUEST,
-                "Refused " + peer + ": the REST API is for operators, nodes and portals");
         channel.pipeline()
                 .addAfter(channel.pipeline().context(tls).name(), "unheard", new Unheard());
         cut(channel);
@@ -123,68 +119,52 @@ final class Connections
         protected void channelRead0(ChannelHandlerContext context, Object bytes) {}
     }
 
-    /** What a listener reads are new connections. */
-    static final class Door extends ChannelInboundHandlerAdapter {
-        private @Nullable Doorman doorman;
+    /** Asks the port's {@link ConnectionLimiter} about each new connection, before its pipeline is built. */
+    static final class Acceptor extends ChannelInboundHandlerAdapter {
+        private final int maxPending;
+        private @Nullable ConnectionLimiter limiter;
+
+        Acceptor(int maxPending) {
+            this.maxPending = maxPending;
+        }
 
         @Override
-        public void channelRead(ChannelHandlerContext context, Object connection) {
-            if (doorman == null) {
-                Doorman first = Doorman.at(context.channel().localAddress(), context.executor());
-                var _ = context.channel().closeFuture().addListener(_ -> first.close());
-                doorman = first;
+        public void channelRead(ChannelHandlerContext context, Object accepted) {
+            if (limiter == null) {
+                ConnectionLimiter made =
+                        ConnectionLimiter.of(context.channel().localAddress(), maxPending);
+                var _ = context.channel().closeFuture().addListener(_ -> made.close());
+                limiter = made;
             }
-            Channel channel = (Channel) connection;
-            doorman.knock(
-                    channel.remoteAddress(),
-                    guest -> {
-                        channel.attr(GUEST).set(guest);
-                        var _ = channel.closeFuture().addListener(_ -> guest.closed());
-                        context.fireChannelRead(connection);
-                    },
-                    () -> channel.unsafe().closeForcibly());
+            Channel channel = (Channel) accepted;
+            ConnectionLimiter.Connection connection =
+                    limiter.accept(
+                            channel.remoteAddress(),
+                            () -> channel.eventLoop().execute(() -> cut(channel)));
+            if (connection == null) {
+                channel.unsafe().closeForcibly();
+                return;
+            }
+            channel.attr(CONNECTION).set(connection);
+            var _ = channel.closeFuture().addListener(_ -> connection.release());
+            context.fireChannelRead(channel);
         }
     }
 
-    /** The peer of a connection has shown who he is, and may be here. */
-    static void proven(Channel channel, String who) {
-        guest(channel).ifPresent(guest -> guest.proven(who));
+    static ConnectionLimiter.Connection of(Channel channel) {
+        return channel.attr(CONNECTION).get();
     }
 
-    /** The peer of a connection does again and again what no honest one does. */
-    static void floods(Channel channel) {
-        guest(channel).ifPresent(guest -> guest.floods(""));
-    }
-
-    static Optional<Doorman.Guest> guest(Channel channel) {
-        return Optional.ofNullable(channel.attr(GUEST).get());
+    /** The peer has shown a session or an invitation. Cuts the connection if that peer has too many. */
+    static void authenticate(Channel channel, String who) {
+        if (!of(channel).authenticate(who, MAX_OF_PEER)) {
+            cut(channel);
+        }
     }
 
     /** At once: {@code channel.close()} asks TLS, which waits for a peer that says nothing. */
     static void cut(Channel channel) {
         ChannelHandlerContext first = channel.pipeline().firstContext();
         var _ = first == null ? channel.close() : first.close();
-    }
-
-    private void count(Channel channel, PeerIdentity peer) {
-        int open = peers.merge(peer, 1, Integer::sum);
-        channel.closeFuture()
-                .addListener(_ -> peers.computeIfPresent(peer, (_, n) -> n == 1 ? null : n - 1));
-        if (open > MAX_OF_PEER) {
-            alarms.raise(
-                    peer.uri(),
-                    Alarms.REQUEST,
-                    "Refused a connection of " + peer + ": it has " + MAX_OF_PEER + " open");
-            var _ = channel.close();
-        }
-    }
-
-    private static PeerIdentity identity(SslHandler tls) {
-        try {
-            return PeerIdentity.from(
-                    (X509Certificate) tls.engine().getSession().getPeerCertificates()[0]);
-        } catch (SSLPeerUnverifiedException | CertificateException e) {
-            throw new IllegalStateException("The handshake let in a peer without identity", e);
-        }
     }
 }

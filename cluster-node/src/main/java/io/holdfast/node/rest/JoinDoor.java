@@ -2,8 +2,7 @@ package io.holdfast.node.rest;
 
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.join.Knock;
-import io.holdfast.agent.tls.Doorman;
-import io.holdfast.agent.tls.OpenConnections;
+import io.holdfast.agent.tls.ConnectionLimiter;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.config.NodeConfig;
@@ -60,8 +59,8 @@ import org.slf4j.LoggerFactory;
  * of its own with one thread, so that the REST API shakes no stranger's hand, and a firewall can close this alone.
  *
  * <p>A connection carries one request, of {@value #MAX_WIRE_BYTES} bytes with its handshake, within {@value
- * #REQUEST_SECONDS} s. A {@link Doorman} says when each comes in, and {@link OpenConnections} which of too
- * many stay. The agent's program goes to {@value #DOWNLOADS} invitations at once, twice to each.
+ * #REQUEST_SECONDS} s. For the {@link ConnectionLimiter}, it has authenticated once it has shown
+ * an invitation. The agent's program goes to {@value #DOWNLOADS} invitations at once, twice to each.
  */
 public final class JoinDoor implements AutoCloseable {
     static final int MAX_WIRE_BYTES = 16 << 10;
@@ -79,9 +78,7 @@ public final class JoinDoor implements AutoCloseable {
     private final Reception reception;
     private final Supplier<Optional<Path>> archive;
     private final EventLoopGroup loop;
-    private final OpenConnections strangers = new OpenConnections();
     private final StrangersBytes sent = new StrangersBytes();
-    private final TlsRecords records = new TlsRecords(System::nanoTime);
     private final Quota<UUID> downloads = new Quota<>(2, DOWNLOADS);
     private int port;
 
@@ -121,7 +118,7 @@ public final class JoinDoor implements AutoCloseable {
                 new ServerBootstrap()
                         .group(door.loop)
                         .channel(NioServerSocketChannel.class)
-                        .handler(new Connections.Door())
+                        .handler(new Connections.Acceptor(ConnectionLimiter.MAX_PENDING))
                         .childHandler(
                                 new ChannelInitializer<Channel>() {
                                     @Override
@@ -163,7 +160,7 @@ public final class JoinDoor implements AutoCloseable {
                         new ChunkedWriteHandler(),
                         visit);
         sent.bound(channel.pipeline());
-        records.bound(channel, () -> true);
+        TlsRecords.bound(channel);
         HeadParts.bound(channel.pipeline());
     }
 
@@ -187,13 +184,11 @@ public final class JoinDoor implements AutoCloseable {
     /** One connection. */
     private final class Visit extends SimpleChannelInboundHandler<FullHttpRequest> {
         private final Channel channel;
-        private final OpenConnections.Connection stranger;
         private Future<?> deadline;
         private boolean asked;
 
         Visit(Channel channel) {
             this.channel = channel;
-            this.stranger = strangers.met(channel.remoteAddress(), () -> Connections.cut(channel));
             this.deadline = cutIn(channel, REQUEST_SECONDS);
         }
 
@@ -209,7 +204,6 @@ public final class JoinDoor implements AutoCloseable {
 
         void over() {
             deadline.cancel(false);
-            stranger.closed();
         }
 
         @Override
@@ -266,7 +260,7 @@ public final class JoinDoor implements AutoCloseable {
         }
 
         private void proven(UUID invitation) {
-            Connections.proven(channel, "invitation/" + invitation);
+            Connections.authenticate(channel, "invitation/" + invitation);
         }
 
         private void fetch(UUID invitation, boolean program) throws IOException {
@@ -297,7 +291,6 @@ public final class JoinDoor implements AutoCloseable {
                         "Too many fetch the agent right now");
             } else {
                 channel.closeFuture().addListener(_ -> downloads.giveBack(invitation));
-                stranger.closed(); // counted as a download from here on: no flood takes its place
                 allow(DOWNLOAD_SECONDS);
                 ChunkedNioFile chunks = new ChunkedNioFile(file.get().toFile());
                 send(HttpResponseStatus.OK, chunks.length(), new HttpChunkedInput(chunks));

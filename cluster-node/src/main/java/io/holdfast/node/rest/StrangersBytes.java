@@ -1,6 +1,6 @@
 package io.holdfast.node.rest;
 
-import io.holdfast.agent.tls.Handshake;
+import io.holdfast.agent.tls.HandshakeMeter;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -20,12 +20,11 @@ final class StrangersBytes {
 
     private final AtomicLong all = new AtomicLong();
 
-    /** Stands before the TLS of a connection until its {@link Handshake} is over. */
+    /** Stands before the TLS of a connection until its handshake is over. */
     void bound(ChannelPipeline pipeline) {
         SslHandler tls = pipeline.get(SslHandler.class);
-        Handshake.keepCheap(tls.engine());
-        ChannelHandler counter =
-                counter(Handshake.accepted(Connections.guest(pipeline.channel()).orElse(null)));
+        HandshakeMeter.keepCheap(tls.engine());
+        ChannelHandler counter = counter(new HandshakeMeter(Connections.of(pipeline.channel())));
         pipeline.addFirst(counter);
         tls.handshakeFuture()
                 .addListener(shaken -> {
@@ -36,7 +35,7 @@ final class StrangersBytes {
     }
 
     /** What it has let through counts until it is removed. */
-    private ChannelHandler counter(Handshake handshake) {
+    private ChannelHandler counter(HandshakeMeter handshake) {
         return new ChannelInboundHandlerAdapter() {
             private long own;
 

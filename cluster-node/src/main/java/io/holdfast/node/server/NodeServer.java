@@ -4,8 +4,8 @@ import io.holdfast.agent.AlarmKeeper;
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.tls.ChannelCache;
-import io.holdfast.agent.tls.Doorman;
 import io.holdfast.agent.tls.GrpcServerHost;
+import io.holdfast.agent.tls.HandshakeLimiter;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.RevocationList;
 import io.holdfast.agent.tls.TlsMaterial;
@@ -648,7 +648,7 @@ final class NodeServer implements AutoCloseable {
                 alerts.mute(),
                 storage.folder().flatMap(FolderChunkStore::bucket).map(DataServers::bucket),
                 storage.intake(disks),
-                Doorman.floods(),
+                HandshakeLimiter.floods(),
                 alarms());
     }
 

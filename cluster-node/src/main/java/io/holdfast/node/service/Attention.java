@@ -2,7 +2,7 @@ package io.holdfast.node.service;
 
 import com.google.common.base.Suppliers;
 import io.holdfast.agent.AlarmKeeper;
-import io.holdfast.agent.tls.Flood;
+import io.holdfast.agent.tls.HandshakeLimiter.Flood;
 import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.RpoAtRisk;

@@ -1,6 +1,6 @@
 package io.holdfast.node.view;
 
-import io.holdfast.agent.tls.Flood;
+import io.holdfast.agent.tls.HandshakeLimiter.Flood;
 import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
 import io.holdfast.node.api.MethodApi.Check;
 import io.holdfast.node.api.Sizes;

@@ -1,8 +1,8 @@
 package io.holdfast.node.rest;
 
+import io.holdfast.agent.tls.ConnectionLimiter;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.tls.OpenConnections;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
@@ -26,6 +26,7 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -34,6 +35,7 @@ class ConnectionsTest {
     private final TestPki pki = new TestPki(FakeNodeApi.CLUSTER);
     private final TlsMaterial node = pki.of(PeerIdentity.NODE, "l1");
     private final List<String> alarms = new CopyOnWriteArrayList<>();
+    @AutoClose private final TestListener listener = new TestListener();
 
     /** Whether a request on a new connection, which stays open, is answered. */
     private static boolean isAnswered(Socket connection) throws IOException {
@@ -153,19 +155,25 @@ class ConnectionsTest {
     void whoDoesNotShakeHandsMakesWayForTheNext() {
         Connections connections = new Connections((_, _, _) -> {});
         List<EmbeddedChannel> silent = new ArrayList<>();
-        for (int i = 0; i < OpenConnections.STRANGERS + 2; i++) {
-            silent.add(stranger(connections));
+        for (int i = 0; i < ConnectionLimiter.MAX_PENDING; i++) {
+            silent.add(stranger(connections, "10.0.0." + i % 2));
         }
+        silent.add(stranger(connections, "10.0.0.2"));
+        silent.add(stranger(connections, "10.0.0.3"));
         silent.forEach(EmbeddedChannel::runPendingTasks);
         assertThat(silent.subList(0, 2)).noneMatch(EmbeddedChannel::isOpen);
         assertThat(silent.subList(2, silent.size())).allMatch(EmbeddedChannel::isOpen);
     }
 
     private EmbeddedChannel stranger(Connections connections) {
+        return stranger(connections, "10.0.0.1");
+    }
+
+    private EmbeddedChannel stranger(Connections connections, String address) {
         SSLEngine engine = node.sslContext().createSSLEngine();
         engine.setUseClientMode(false);
         engine.setNeedClientAuth(true);
-        EmbeddedChannel channel = new EmbeddedChannel(new SslHandler(engine));
+        EmbeddedChannel channel = listener.accept(address, new SslHandler(engine));
         channel.pipeline()
                 .addLast(
                         ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC, new HttpServerCodec());

@@ -7,8 +7,8 @@ import io.holdfast.agent.join.Knock;
 import io.holdfast.agent.join.Newcomer;
 import io.holdfast.agent.join.Token;
 import io.holdfast.agent.pki.Credentials;
-import io.holdfast.agent.tls.Doorman;
-import io.holdfast.agent.tls.Flood;
+import io.holdfast.agent.tls.HandshakeLimiter;
+import io.holdfast.agent.tls.HandshakeLimiter.Flood;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.RoleTable;
 import io.holdfast.node.api.ApiException;
@@ -201,7 +201,7 @@ class JoinDoorTest {
     @Test
     void anAddressThatFloodsIsNamedAndKeepsNobodyOut() throws Exception {
         open(PKI.of("node", "l1"));
-        while (!Doorman.floods().contains(new Flood(door.port(), "127.0.0.2", ""))) {
+        while (!HandshakeLimiter.floods().contains(new Flood(door.port(), "127.0.0.2", ""))) {
             new Socket("127.0.0.1", door.port(), InetAddress.ofLiteral("127.0.0.2"), 0).close();
             Thread.sleep(1);
         }

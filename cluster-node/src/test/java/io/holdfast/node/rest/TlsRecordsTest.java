@@ -1,19 +1,19 @@
 package io.holdfast.node.rest;
 
+import io.holdfast.agent.tls.PeerIdentity;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslHandler;
-import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** The JDK's TLS at both ends. {@code EntranceTest} has a real port. */
@@ -21,28 +21,30 @@ class TlsRecordsTest {
     private static final TlsMaterial NODE = new TestPki(new UUID(1, 1)).of(PeerIdentity.NODE, "l1");
     private static final SSLContext TLS = NODE.sslContext(Set.of(PeerIdentity.NODE));
 
-    private long now;
-    private final TlsRecords records = new TlsRecords(() -> now);
+    @AutoClose private final TestListener listener = new TestListener();
 
     /** All come from one address. */
     private final class Line {
-        private final EmbeddedChannel client = end(true);
-        private final EmbeddedChannel server = end(false);
+        private final EmbeddedChannel client = new EmbeddedChannel(tls(true));
+        private final EmbeddedChannel server = listener.accept("10.0.0.1", tls(false));
         private final int step;
 
         /** @param step bytes that the server reads at once */
         Line(boolean stranger, int step) {
             this.step = step;
-            records.bound(server, () -> stranger);
+            TlsRecords.bound(server);
+            if (!stranger) {
+                Connections.authenticate(server, "ada");
+            }
             for (int i = 0; i < 3; i++) {
                 carry();
             }
         }
 
-        private static EmbeddedChannel end(boolean client) {
+        private static SslHandler tls(boolean client) {
             SSLEngine engine = TLS.createSSLEngine();
             engine.setUseClientMode(client);
-            return new EmbeddedChannel(new SslHandler(engine));
+            return new SslHandler(engine);
         }
 
         private void carry() {
@@ -89,25 +91,18 @@ class TlsRecordsTest {
     }
 
     @Test
-    void whoAsksForNewKeysIsCutAndSendsOnlyShortRecordsForAWhile() throws Exception {
+    void whoAsksForNewKeysIsCut() throws Exception {
         assertThat(new Line(true, 1 << 16).newKeys()).isBetween(2, 8);
-        Line again = new Line(true, 1 << 16);
-        assertThat(again.carries(3_000)).isTrue();
-        assertThat(again.carries(TlsRecords.SHORT_BYTES)).isFalse();
-        assertThat(new Line(false, 1 << 16).carries(40_000)).as("with a session").isTrue();
-        now += TimeUnit.MINUTES.toNanos(10);
-        assertThat(new Line(true, 1 << 16).carries(40_000)).isTrue();
+        assertThat(new Line(false, 1 << 16).newKeys()).as("with a session").isBetween(2, 8);
     }
 
     @Test
-    void aLongRecordThatHeHasBegunBeforeIsNotRead() throws Exception {
-        Line early = new Line(true, 1 << 16);
-        early.client.writeOutbound(Unpooled.wrappedBuffer(new byte[10_000]));
-        ByteBuf record = early.client.readOutbound();
-        early.server.writeInbound(record.readBytes(9_000));
-        assertThat(early.server.isOpen()).isTrue();
-        var _ = new Line(true, 1 << 16).newKeys();
-        assertThat(early.server.writeInbound(record)).isFalse();
+    void anAddressDeepInDebtIsReadOnlyWithASession() {
+        Line stranger = new Line(true, 1 << 16);
+        Line known = new Line(false, 1 << 16);
+        Connections.of(stranger.server).chargeCpu(TimeUnit.HOURS.toNanos(1));
+        assertThat(stranger.carries(1)).isFalse();
+        assertThat(known.carries(1)).isTrue();
     }
 
     @Test
@@ -118,29 +113,9 @@ class TlsRecordsTest {
         while (carried < 1_000 && stranger.carries(1)) {
             carried++;
         }
-        assertThat(carried).isBetween(200, TlsRecords.OF_STRANGER);
+        assertThat(carried).isBetween(200, TlsRecords.MAX_ANONYMOUS_RECORDS);
         for (int i = 0; i < 1_000; i++) {
             assertThat(known.carries(1)).isTrue();
         }
-    }
-
-    @Test
-    void othersAreTouchedOnlyWhileHeHasEverNewAddresses() {
-        ByteBuffer other = address(-1);
-        assertThat(records.cuts(address(0))).as("named").isFalse();
-        for (int i = 0; i < 100; i++) {
-            assertThat(records.cuts(address(0))).as("named").isTrue();
-        }
-        assertThat(records.trusts(other)).isTrue();
-        for (int i = 1; i < 100; i++) {
-            var _ = records.cuts(address(i));
-        }
-        assertThat(records.trusts(other)).isFalse();
-        now += TimeUnit.SECONDS.toNanos(1);
-        assertThat(records.trusts(other)).isTrue();
-    }
-
-    private static ByteBuffer address(int number) {
-        return ByteBuffer.allocate(4).putInt(0, number);
     }
 }

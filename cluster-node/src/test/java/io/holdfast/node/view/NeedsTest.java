@@ -3,7 +3,7 @@ package io.holdfast.node.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.storage.Shares;
-import io.holdfast.agent.tls.Flood;
+import io.holdfast.agent.tls.HandshakeLimiter.Flood;
 import io.holdfast.node.api.MethodApi.Check;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.StatusView.Need;

@@ -12,16 +12,18 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits at the head of a connection for the end of its {@link Handshake}, before anything else of the peer is read. Put it there
- * before bytes arrive; the handler of TLS may come later.
+ * Meters a connection's handshake, and calls back at its end before anything else of the peer is read. Install it first in the
+ * pipeline before bytes arrive; the TLS handler may come later.
  */
 final class AfterHandshake extends ChannelInboundHandlerAdapter {
     private final Function<SSLSession, @Nullable ChannelHandler> shaken;
-    private final Handshake handshake;
+    private final HandshakeMeter handshake;
     private boolean begun;
+    private boolean finished;
 
     /** @param shaken answers what is to stand behind TLS from now on, or null */
-    AfterHandshake(Handshake handshake, Function<SSLSession, @Nullable ChannelHandler> shaken) {
+    AfterHandshake(
+            HandshakeMeter handshake, Function<SSLSession, @Nullable ChannelHandler> shaken) {
         this.handshake = handshake;
         this.shaken = shaken;
     }
@@ -35,7 +37,10 @@ final class AfterHandshake extends ChannelInboundHandlerAdapter {
         int more = ((ByteBuf) bytes).readableBytes();
         if (!handshake.read(more, () -> context.fireChannelRead(bytes))) {
             ((ByteBuf) bytes).release();
-            var _ = context.close();
+            // A rejected peer is cut on a timer, so that it can still read why.
+            if (!finished) {
+                var _ = context.close();
+            }
         }
     }
 
@@ -43,14 +48,17 @@ final class AfterHandshake extends ChannelInboundHandlerAdapter {
         ChannelPipeline pipeline = context.pipeline();
         SslHandler tls = pipeline.get(SslHandler.class);
         if (!tls.engine().getUseClientMode() && !OpenSsl.isAvailable()) {
-            Handshake.keepCheap(tls.engine());
+            HandshakeMeter.keepCheap(tls.engine());
         }
         var _ =
                 tls.handshakeFuture()
                         .addListener(done -> {
                             if (done.isSuccess()) {
-                                pipeline.remove(this);
+                                finished = true;
                                 ChannelHandler next = shaken.apply(tls.engine().getSession());
+                                if (handshake.isDone()) {
+                                    pipeline.remove(this);
+                                }
                                 if (next != null) {
                                     pipeline.addAfter(
                                             pipeline.context(SslHandler.class).name(), null, next);

@@ -8,6 +8,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
+import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSsl;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
 import io.grpc.netty.shaded.io.netty.util.concurrent.ScheduledFuture;
@@ -19,7 +20,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import javax.net.ssl.SSLSession;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /** TLS as gRPC does it, for connections whose peer is bounded. This is the one place where gRPC shows them so early. */
@@ -47,47 +47,42 @@ final class BoundedNegotiator implements ProtocolNegotiator {
     private static final long REFUSAL_SECONDS = 5;
 
     /**
-     * Of a server: {@link OpenConnections} counts its connections, {@link FrameBuffers} and {@link Crumbs} what agents say there.
+     * Of a server: {@link ConnectionLimiter} counts each peer's connections, {@link FrameBuffers} the memory that agents take.
      *
      * @param judge refuses peers whose certificates have ended or are revoked: they are told so, and cut
-     * @param roles that may call something there; an agent is cut likewise where it may not
+     * @param roles that may call something there; other peers are cut likewise
      */
     static BoundedNegotiator ofServer(SslContext context, Judge judge, Set<String> roles) {
-        OpenConnections connections = new OpenConnections();
         return new BoundedNegotiator(
                 InternalProtocolNegotiators.serverTls(context),
                 (channel, http) -> {
-                    OpenConnections.Connection connection =
-                            connections.met(
-                                    channel.remoteAddress(),
-                                    () -> {
-                                        cut(channel);
-                                    });
-                    var _ = channel.closeFuture().addListener(_ -> connection.closed());
-                    Doorman.Guest guest = channel.attr(ServerLoops.GUEST).get();
+                    var connection = channel.attr(ServerLoops.CONNECTION).get();
                     return new AfterHandshake(
-                            Handshake.accepted(guest),
+                            new HandshakeMeter(connection),
                             session -> {
-                                PeerIdentity peer = connection.shaken(session);
-                                boolean lets = judge.lets(session);
-                                boolean welcome = lets && roles.contains(peer.role());
-                                if (!lets || (!welcome && peer.role().equals(PeerIdentity.AGENT))) {
+                                PeerIdentity peer = PeerIdentity.of(session);
+                                if (!judge.lets(session) || !roles.contains(peer.role())) {
+                                    connection.reject(peer);
                                     var _ =
                                             channel.eventLoop()
                                                     .schedule(
-                                                            () -> {
-                                                                cut(channel);
-                                                            },
+                                                            () -> cut(channel),
                                                             REFUSAL_SECONDS,
                                                             TimeUnit.SECONDS);
-                                }
-                                cutWhenRevoked(channel, session, judge);
-                                if (welcome) {
-                                    guest.proven(peer);
+                                } else if (connection.authenticate(peer)) {
+                                    cutWhenRevoked(channel, session, judge);
                                 } else {
-                                    guest.refused(peer.uri());
+                                    cut(channel);
                                 }
-                                return letIn(peer, channel, http, welcome, guest);
+                                if (!peer.role().equals(PeerIdentity.AGENT)) {
+                                    return null;
+                                }
+                                var kept =
+                                        OF_AGENTS.computeIfAbsent(
+                                                peer, _ -> new FrameBuffers.Kept());
+                                FrameBuffers frames = bound(peer.toString(), kept, channel, http);
+                                frames.whenCut(connection::reportFlood);
+                                return frames;
                             });
                 });
     }
@@ -129,22 +124,14 @@ final class BoundedNegotiator implements ProtocolNegotiator {
         var _ = channel.closeFuture().addListener(_ -> looks.cancel(false));
     }
 
-    /** @return what stands before HTTP/2 from now on */
-    private static @Nullable ChannelHandler letIn(
-            PeerIdentity peer,
-            Channel channel,
-            Http2Connection http,
-            boolean welcome,
-            Doorman.Guest guest) {
-        if (!peer.role().equals(PeerIdentity.AGENT)) {
-            return null;
+    /** Installs the limits on the memory that an agent takes. @return the handler to put between TLS and HTTP/2 */
+    private static FrameBuffers bound(
+            String agent, FrameBuffers.Kept kept, Channel channel, Http2Connection http) {
+        http.addListener(new BoundedStreams(agent, kept, channel));
+        FrameBuffers frames = new FrameBuffers(agent, kept, http);
+        if (!OpenSsl.isAvailable()) {
+            channel.pipeline().addFirst(frames.tlsBacklog(channel));
         }
-        FrameBuffers.Kept kept = OF_AGENTS.computeIfAbsent(peer, _ -> new FrameBuffers.Kept());
-        http.addListener(new BoundedStreams(peer.toString(), kept, channel));
-        FrameBuffers frames = new FrameBuffers(peer.toString(), kept, http);
-        Runnable floods = () -> guest.floods(peer.uri());
-        frames.whenCut(floods);
-        channel.pipeline().addFirst(new Crumbs(frames, kept.crumbs(), welcome, floods));
         channel.pipeline().addLast(frames.unsent(channel));
         return frames;
     }
@@ -162,28 +149,11 @@ final class BoundedNegotiator implements ProtocolNegotiator {
                 InternalProtocolNegotiators.tls(context, null, null),
                 (channel, http) ->
                         new AfterHandshake(
-                                Handshake.withDialledAgent(),
+                                new HandshakeMeter(null),
                                 _ -> {
                                     makeRoom(agent, open, channel);
-                                    KnownAddresses.OF_PROCESS.add(
-                                            agent, Source.of(channel.remoteAddress()));
-                                    http.addListener(new BoundedStreams(agent, kept, channel));
-                                    FrameBuffers frames =
-                                            new FrameBuffers(agent, kept, http).ofAnswers();
-                                    channel.pipeline()
-                                            .addFirst(
-                                                    new Crumbs(
-                                                            frames,
-                                                            kept.crumbs(),
-                                                            true,
-                                                            () -> slowed(agent)));
-                                    channel.pipeline().addLast(frames.unsent(channel));
-                                    return frames;
+                                    return bound(agent, kept, channel, http).ofAnswers();
                                 }));
-    }
-
-    private static void slowed(String agent) {
-        COMPLAINTS.tell("Reads " + agent + " slowly: it answers in very many small parts");
     }
 
     /** gRPC connects anew when it is sent away, and leaves it to the peer to close the old connection. */

@@ -9,14 +9,12 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -34,19 +32,12 @@ import org.slf4j.LoggerFactory;
  * <p>Settings, pings, windows, empty messages and whatever else carries none cost this process more than the peer. gRPC sends some
  * for what it gets, and hardly any otherwise; so may a peer.
  *
- * <p>What such a frame, or a call's headers, take beyond the usual is measured, and charged as {@link Crumbs}: one byte can name a
- * long header again, which gRPC takes apart each time. Who gets far into debt, within one read or by ever new connections, is cut.
- *
  * <p>A peer also says how many bytes of headers it remembers, and gRPC then remembers as many of those that it sends: it
  * is told no more than is usual. For one connection.
  */
 final class FrameBuffers extends ChannelDuplexHandler {
     private static final Complaints COMPLAINTS =
             new Complaints(LoggerFactory.getLogger(FrameBuffers.class), System::nanoTime);
-
-    /** The processor time of the calling thread. */
-    static final LongSupplier THREAD_NANOS =
-            ManagementFactory.getThreadMXBean()::getCurrentThreadCpuTime;
 
     private static final int PREFACE_BYTES = 24;
     private static final int HEADER_BYTES = 9;
@@ -58,7 +49,6 @@ final class FrameBuffers extends ChannelDuplexHandler {
     private static final int PING_BYTES = 8;
     private static final int ACK = 1;
     private static final int SETTINGS = 4;
-    private static final int WINDOW = 8;
     private static final int PADDED = 8;
 
     /** A number of 16 bits, and its value of 32. */
@@ -66,9 +56,6 @@ final class FrameBuffers extends ChannelDuplexHandler {
 
     /** In one frame. HTTP/2 has six; Netty keeps others in a map that is slow for numbers which a peer can choose. */
     static final int MOST_SETTINGS = 16;
-
-    /** Of a frame that is not DATA. Longer ones are rare, and taken apart byte by byte. */
-    private static final int USUAL_BYTES = 256;
 
     private static final int HEADER_TABLE_SIZE = 1;
 
@@ -106,13 +93,6 @@ final class FrameBuffers extends ChannelDuplexHandler {
     private boolean over;
     private long idleFrames = MOST_IDLE_FRAMES;
     private long filledNanos = System.nanoTime();
-    private long readBytes;
-    private long readFrames;
-    private long readHeavy;
-    private long readUnusual;
-
-    /** Processor time of the present thread, in nanoseconds. A test has its own. */
-    LongSupplier worked = THREAD_NANOS;
 
     /** What a peer has made this process keep, on all its connections. Thread-safe. */
     static final class Kept {
@@ -126,20 +106,8 @@ final class FrameBuffers extends ChannelDuplexHandler {
         private final AtomicLong unread = new AtomicLong();
 
         private final AtomicInteger streams = new AtomicInteger();
-        private final Crumbs.Account crumbs;
+        private final AtomicInteger tlsRecords = new AtomicInteger();
         private final Unsent.Count unsent = new Unsent.Count();
-
-        Kept() {
-            this(new Crumbs.Account(System::nanoTime));
-        }
-
-        Kept(Crumbs.Account crumbs) {
-            this.crumbs = crumbs;
-        }
-
-        Crumbs.Account crumbs() {
-            return crumbs;
-        }
 
         /** Open ones, see {@link BoundedStreams}. */
         AtomicInteger streams() {
@@ -213,27 +181,10 @@ final class FrameBuffers extends ChannelDuplexHandler {
         whenCut = told;
     }
 
-    /** That have come so far. */
-    long bytes() {
-        return readBytes;
-    }
-
-    /** Several messages in one frame count as so many. */
-    long frames() {
-        return readFrames;
-    }
-
-    /**
-     * Those of the frames that begin a call or an answer, or may take as long: settings mean a look at each stream, and DATA for
-     * one that is gone an exception and a reset.
-     */
-    long heavyFrames() {
-        return readHeavy;
-    }
-
-    /** What frames without a message have had beyond their usual size. */
-    long unusualBytes() {
-        return readUnusual;
+    /** The handler to put between the JDK's TLS and the socket. */
+    TlsBacklog tlsBacklog(Channel channel) {
+        return new TlsBacklog(
+                kept.tlsRecords, () -> end(channel, "it does not read what TLS answers"));
     }
 
     /** What is to stand before gRPC's handler, on the way out. */
@@ -247,15 +198,12 @@ final class FrameBuffers extends ChannelDuplexHandler {
             context.fireChannelRead(message);
             return;
         }
-        readBytes += in.readableBytes();
         try {
             while (in.isReadable() && !over && context.channel().isOpen()) {
                 if (passing > 0) {
                     int some = Math.min(passing, in.readableBytes());
                     passing -= some;
-                    long before = worked.getAsLong();
                     context.fireChannelRead(in.readRetainedSlice(some));
-                    kept.crumbs.took(worked.getAsLong() - before);
                 } else if (content != null) {
                     fill(context, content, in);
                 } else {
@@ -276,18 +224,6 @@ final class FrameBuffers extends ChannelDuplexHandler {
         int length = (header[0] & 0xff) << 16 | (header[1] & 0xff) << 8 | header[2] & 0xff;
         boolean data = header[3] == DATA;
         stream = ByteBuffer.wrap(header).getInt(5) & Integer.MAX_VALUE;
-        readFrames++;
-        readHeavy +=
-                switch (header[3]) {
-                    case DATA -> http.stream(stream) == null ? 1 : 0;
-                    case WINDOW, PING, RESET -> 0;
-                    default -> 1;
-                };
-        readUnusual += data ? 0 : Math.max(0, Math.min(length, MAX_FRAME_BYTES) - USUAL_BYTES);
-        if (!data && kept.crumbs.isOverdrawn()) {
-            end(context, "it keeps this process busy, and does not wait");
-            return;
-        }
         if (header[3] == SETTINGS && length > MOST_SETTINGS * SETTING_BYTES) {
             end(context, "it sends more than " + MOST_SETTINGS + " settings at once");
             return;
@@ -362,7 +298,7 @@ final class FrameBuffers extends ChannelDuplexHandler {
             unparsed.forEach(this::letGo);
         }
         long before = rest.bytes();
-        readFrames += Math.max(0, rest.add(data) - 1);
+        rest.add(data);
         return kept.bytes.addAndGet(rest.bytes() - before) <= Kept.MAX_BYTES;
     }
 

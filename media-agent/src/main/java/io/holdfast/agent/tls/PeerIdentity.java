@@ -13,6 +13,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 
 /**
  * Who a peer is: the URI {@code holdfast://<cluster>/<role>/<id>} of its certificate.
@@ -75,6 +77,15 @@ public record PeerIdentity(UUID cluster, String role, String id) {
         }
         return new PeerIdentity(
                 UUID.fromString(matcher.group(1)), matcher.group(2), matcher.group(3));
+    }
+
+    /** The peer of a finished handshake in which its certificate was required and checked. */
+    public static PeerIdentity of(SSLSession session) {
+        try {
+            return from((X509Certificate) session.getPeerCertificates()[0]);
+        } catch (SSLPeerUnverifiedException | CertificateException e) {
+            throw new IllegalStateException("The handshake let in a peer without identity", e);
+        }
     }
 
     /**

@@ -18,12 +18,13 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The threads of all gRPC servers of this process, and their sockets, which ask a {@link Doorman} before anything is made
+ * The threads of all gRPC servers of this process, and their sockets, which ask a {@link ConnectionLimiter} before anything is made
  * for a new connection. gRPC lets nobody near its own.
  */
 final class ServerLoops {
-    /** Of each connection that was let in. */
-    static final AttributeKey<Doorman.Guest> GUEST = AttributeKey.valueOf("holdfast.guest");
+    /** Set on every accepted channel. */
+    static final AttributeKey<ConnectionLimiter.Connection> CONNECTION =
+            AttributeKey.valueOf("holdfast.connection");
 
     private static final EventLoopGroup ACCEPT = group(1, "grpc-accept");
 
@@ -50,30 +51,37 @@ final class ServerLoops {
     private static ServerChannel listener() {
         ServerChannel listener =
                 Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
-        listener.pipeline().addFirst(new Door());
+        listener.pipeline().addFirst(new Acceptor());
         return listener;
     }
 
-    /** What a listener reads are new connections. */
-    private static final class Door extends ChannelInboundHandlerAdapter {
-        private @Nullable Doorman doorman;
+    /** Asks the port's {@link ConnectionLimiter} about each new connection, before its pipeline is built. */
+    private static final class Acceptor extends ChannelInboundHandlerAdapter {
+        private @Nullable ConnectionLimiter limiter;
 
         @Override
-        public void channelRead(ChannelHandlerContext context, Object connection) {
-            if (doorman == null) {
-                Doorman first = Doorman.at(context.channel().localAddress(), context.executor());
-                var _ = context.channel().closeFuture().addListener(_ -> first.close());
-                doorman = first;
+        public void channelRead(ChannelHandlerContext context, Object accepted) {
+            if (limiter == null) {
+                ConnectionLimiter made =
+                        ConnectionLimiter.of(
+                                context.channel().localAddress(), ConnectionLimiter.MAX_PENDING);
+                var _ = context.channel().closeFuture().addListener(_ -> made.close());
+                limiter = made;
             }
-            Channel channel = (Channel) connection;
-            doorman.knock(
-                    channel.remoteAddress(),
-                    guest -> {
-                        channel.attr(GUEST).set(guest);
-                        var _ = channel.closeFuture().addListener(_ -> guest.closed());
-                        context.fireChannelRead(connection);
-                    },
-                    () -> channel.unsafe().closeForcibly());
+            Channel channel = (Channel) accepted;
+            ConnectionLimiter.Connection connection =
+                    limiter.accept(
+                            channel.remoteAddress(),
+                            () ->
+                                    channel.eventLoop()
+                                            .execute(() -> BoundedNegotiator.cut(channel)));
+            if (connection == null) {
+                channel.unsafe().closeForcibly();
+                return;
+            }
+            channel.attr(CONNECTION).set(connection);
+            var _ = channel.closeFuture().addListener(_ -> connection.release());
+            context.fireChannelRead(channel);
         }
     }
 }

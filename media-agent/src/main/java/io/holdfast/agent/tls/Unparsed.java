@@ -40,10 +40,9 @@ final class Unparsed {
         return bytes;
     }
 
-    /** The content of a DATA frame has come. @return how many messages end in it */
-    int add(ByteBuf content) {
+    /** The content of a DATA frame has come. */
+    void add(ByteBuf content) {
         int size = content.readableBytes();
-        int messages = 0;
         for (int at = 0; at < size; ) {
             if (prefixRead < PREFIX_BYTES) {
                 int next = content.getUnsignedByte(content.readerIndex() + at++);
@@ -57,13 +56,11 @@ final class Unparsed {
                 prefixRead = 0;
                 whole = begins;
                 begins = received + at;
-                messages++;
             }
         }
         received += size;
         waiting.add(new Frame(received, size + EACH_BYTES, whole));
         bytes += size + EACH_BYTES;
-        return messages;
     }
 
     /** gRPC has taken all but the last so many bytes. */

@@ -111,6 +111,23 @@ class FrameBuffersTest {
     }
 
     @Test
+    void recordsOfTheJdksTlsThatNobodyReadsCloseTheConnection() {
+        for (int connection = 0; connection < 2; connection++) {
+            EmbeddedChannel channel = channel();
+            channel.pipeline()
+                    .addFirst(channel.pipeline().get(FrameBuffers.class).tlsBacklog(channel));
+            int written = 0;
+            for (; channel.isOpen() && written < 2 * TlsBacklog.MAX_RECORDS; written++) {
+                var _ =
+                        channel.pipeline()
+                                .context(FrameBuffers.class)
+                                .write(Unpooled.wrappedBuffer(new byte[27]));
+            }
+            assertThat(written).isEqualTo(TlsBacklog.MAX_RECORDS + 1);
+        }
+    }
+
+    @Test
     void fewBytesOfAMessageDoNotKeepManyOthers() {
         EmbeddedChannel channel = channel();
         byte[] read = frame(0, 0, 9_000);

@@ -28,7 +28,6 @@ import java.net.ServerSocket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -194,37 +193,25 @@ class RawFramesTest {
         }
     }
 
-    /** He ends each call before a bound on memory counts. */
+    /** A revoked agent is rejected in the same way. */
     @Test
     @Tag("slow")
-    void bytesOneByOneForACallThatIsOverAreReadSlowly() throws IOException {
+    void aRejectedPeerIsReadOnlyForItsFirstBytes() throws IOException {
         try (GrpcServerHost host =
                         GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE, "s1"))
                                 .listen(new InetSocketAddress("127.0.0.1", 0))
-                                .service(new StorageGrpc.StorageImplBase() {})
+                                .service(
+                                        new StorageGrpc.StorageImplBase() {},
+                                        Set.of(PeerIdentity.NODE))
                                 .start();
                 SSLSocket socket = calling(host.port())) {
-            byte[] headers =
-                    headers(
-                            ":method", "POST",
-                            ":scheme", "https",
-                            ":path", "/no/Such",
-                            "content-type", "application/grpc",
-                            "te", "trailers");
-            socket.getOutputStream().write(frame(SETTINGS, 1, 0, new byte[0])); // for the window
-            ByteArrayOutputStream crumbs = new ByteArrayOutputStream();
-            for (int call = 1; call < 8; call += 2) {
-                crumbs.writeBytes(frame(HEADERS, END_HEADERS, call, headers));
-                for (int i = 0; i < Crumbs.A_SECOND; i++) {
-                    crumbs.writeBytes(frame(0, 0, call, new byte[1]));
-                }
-                crumbs.writeBytes(frame(RESET, 0, call, new byte[4]));
+            readUntil(socket, SETTINGS);
+            readUntil(socket, SETTINGS); // the answer to ours
+            ByteArrayOutputStream unknown = new ByteArrayOutputStream();
+            for (int i = 0; i < 20; i++) {
+                unknown.writeBytes(frame(99, 0, 0, new byte[16_000]));
             }
-            long began = System.nanoTime();
-            assertThat(bears(socket, crumbs.toByteArray())).isTrue();
-            // No machine is too slow for this.
-            assertThat(Duration.ofNanos(System.nanoTime() - began))
-                    .isGreaterThan(Duration.ofMillis(2_500));
+            assertThat(takes(socket, unknown.toByteArray())).isFalse();
         }
     }
 

@@ -17,13 +17,13 @@ class UnparsedTest {
         Unparsed stream = new Unparsed();
         int each = 1_000 + Unparsed.EACH_BYTES;
         for (int i = 0; i < 5; i++) {
-            assertThat(stream.add(message(1_000))).isOne();
+            stream.add(message(1_000));
         }
         stream.takenBut(5_000);
         assertThat(stream.bytes()).isEqualTo(5 * each);
         stream.takenBut(2_000);
         assertThat(stream.bytes()).isEqualTo(3 * each);
-        assertThat(stream.add(message(2_000).slice(0, 1_000))).isZero();
+        stream.add(message(2_000).slice(0, 1_000));
         stream.takenBut(0);
         assertThat(stream.bytes()).isEqualTo(2 * each);
     }
@@ -38,13 +38,11 @@ class UnparsedTest {
             }
             all.writeBytes(message(2_000));
             Unparsed stream = new Unparsed();
-            int messages = 0;
             while (all.isReadable()) {
                 int some = random.nextBoolean() ? 1 + random.nextInt(4) : 400;
-                messages += stream.add(all.readSlice(Math.min(some, all.readableBytes())));
+                stream.add(all.readSlice(Math.min(some, all.readableBytes())));
                 stream.takenBut(0);
             }
-            assertThat(messages).as("seed %d", seed).isEqualTo(501);
             assertThat(stream.bytes()).as("seed %d", seed).isBetween(2_000L, 20_000L);
         }
     }

@@ -1,9 +1,8 @@
 package io.holdfast.replication.raft;
 
-import io.holdfast.agent.tls.Doorman;
+import io.holdfast.agent.tls.ConnectionLimiter;
 import io.holdfast.agent.tls.GrpcTls;
-import io.holdfast.agent.tls.Handshake;
-import io.holdfast.agent.tls.OpenConnections;
+import io.holdfast.agent.tls.HandshakeMeter;
 import io.holdfast.agent.tls.PeerIdentity;
 import javax.net.ssl.SSLException;
 import org.apache.ratis.grpc.GrpcTlsConfig;
@@ -28,7 +27,6 @@ import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
  * handshake here.
  */
 final class BoundedRaft implements ProtocolNegotiator {
-    private final OpenConnections connections = new OpenConnections();
     private final ProtocolNegotiator tls;
 
     BoundedRaft(SslContext context) {
@@ -51,6 +49,12 @@ final class BoundedRaft implements ProtocolNegotiator {
         }
     }
 
+    /** Closes at once; {@code channel.close()} would let TLS wait for the peer. */
+    static void cut(Channel channel) {
+        ChannelHandlerContext first = channel.pipeline().firstContext();
+        var _ = first == null ? channel.close() : first.close();
+    }
+
     @Override
     public AsciiString scheme() {
         return tls.scheme();
@@ -63,17 +67,8 @@ final class BoundedRaft implements ProtocolNegotiator {
             @Override
             public void handlerAdded(ChannelHandlerContext context) {
                 Channel channel = context.channel();
-                OpenConnections.Connection met =
-                        connections.met(
-                                channel.remoteAddress(),
-                                () -> {
-                                    // Not channel.close(): that asks TLS, which waits.
-                                    ChannelHandlerContext first = channel.pipeline().firstContext();
-                                    var _ = first == null ? channel.close() : first.close();
-                                });
-                var _ = channel.closeFuture().addListener(_ -> met.closed());
                 channel.pipeline()
-                        .addFirst(new FirstBytes(met, channel.attr(RaftLoops.GUEST).get()));
+                        .addFirst(new FirstBytes(channel.attr(RaftLoops.CONNECTION).get()));
                 channel.pipeline().replace(this, null, negotiation);
             }
         };
@@ -86,15 +81,13 @@ final class BoundedRaft implements ProtocolNegotiator {
 
     /** Waits for the end of the handshake, whose handler is there when bytes arrive. */
     private static final class FirstBytes extends ChannelInboundHandlerAdapter {
-        private final OpenConnections.Connection met;
-        private final Doorman.Guest guest;
-        private final Handshake handshake;
+        private final ConnectionLimiter.Connection connection;
+        private final HandshakeMeter handshake;
         private boolean begun;
 
-        FirstBytes(OpenConnections.Connection met, Doorman.Guest guest) {
-            this.met = met;
-            this.guest = guest;
-            this.handshake = Handshake.accepted(guest);
+        FirstBytes(ConnectionLimiter.Connection connection) {
+            this.connection = connection;
+            this.handshake = new HandshakeMeter(connection);
         }
 
         @Override
@@ -113,15 +106,17 @@ final class BoundedRaft implements ProtocolNegotiator {
         private void begin(Channel channel) {
             SslHandler tls = channel.pipeline().get(SslHandler.class);
             if (!(tls.engine() instanceof ReferenceCountedOpenSslEngine)) {
-                Handshake.keepCheap(tls.engine());
+                HandshakeMeter.keepCheap(tls.engine());
             }
             var _ =
                     tls.handshakeFuture()
                             .addListener(shaken -> {
                                 if (shaken.isSuccess()) {
                                     channel.pipeline().remove(this);
-                                    PeerIdentity peer = met.shaken(tls.engine().getSession());
-                                    guest.proven(peer);
+                                    if (!connection.authenticate(
+                                            PeerIdentity.of(tls.engine().getSession()))) {
+                                        cut(channel);
+                                    }
                                 }
                             });
         }

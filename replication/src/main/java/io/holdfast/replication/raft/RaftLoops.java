@@ -1,6 +1,6 @@
 package io.holdfast.replication.raft;
 
-import io.holdfast.agent.tls.Doorman;
+import io.holdfast.agent.tls.ConnectionLimiter;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** What {@code agent.tls.ServerLoops} does for the agents' services, for Ratis' own copy of gRPC. */
 final class RaftLoops {
-    /** Of each connection that was let in. */
-    static final AttributeKey<Doorman.Guest> GUEST = AttributeKey.valueOf("holdfast.guest");
+    /** Set on every accepted channel. */
+    static final AttributeKey<ConnectionLimiter.Connection> CONNECTION =
+            AttributeKey.valueOf("holdfast.connection");
 
     private static final EventLoopGroup ACCEPT = group(1, "raft-accept");
     private static final EventLoopGroup SERVE = group(0, "raft-serve");
@@ -42,30 +43,35 @@ final class RaftLoops {
     private static ServerChannel listener() {
         ServerChannel listener =
                 Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
-        listener.pipeline().addFirst(new Door());
+        listener.pipeline().addFirst(new Acceptor());
         return listener;
     }
 
-    /** What a listener reads are new connections. */
-    private static final class Door extends ChannelInboundHandlerAdapter {
-        private @Nullable Doorman doorman;
+    /** Asks the port's {@link ConnectionLimiter} about each new connection, before its pipeline is built. */
+    private static final class Acceptor extends ChannelInboundHandlerAdapter {
+        private @Nullable ConnectionLimiter limiter;
 
         @Override
-        public void channelRead(ChannelHandlerContext context, Object connection) {
-            if (doorman == null) {
-                Doorman first = Doorman.at(context.channel().localAddress(), context.executor());
-                var _ = context.channel().closeFuture().addListener(_ -> first.close());
-                doorman = first;
+        public void channelRead(ChannelHandlerContext context, Object accepted) {
+            if (limiter == null) {
+                ConnectionLimiter made =
+                        ConnectionLimiter.of(
+                                context.channel().localAddress(), ConnectionLimiter.MAX_PENDING);
+                var _ = context.channel().closeFuture().addListener(_ -> made.close());
+                limiter = made;
             }
-            Channel channel = (Channel) connection;
-            doorman.knock(
-                    channel.remoteAddress(),
-                    guest -> {
-                        channel.attr(GUEST).set(guest);
-                        var _ = channel.closeFuture().addListener(_ -> guest.closed());
-                        context.fireChannelRead(connection);
-                    },
-                    () -> channel.unsafe().closeForcibly());
+            Channel channel = (Channel) accepted;
+            ConnectionLimiter.Connection connection =
+                    limiter.accept(
+                            channel.remoteAddress(),
+                            () -> channel.eventLoop().execute(() -> BoundedRaft.cut(channel)));
+            if (connection == null) {
+                channel.unsafe().closeForcibly();
+                return;
+            }
+            channel.attr(CONNECTION).set(connection);
+            var _ = channel.closeFuture().addListener(_ -> connection.release());
+            context.fireChannelRead(channel);
         }
     }
 }

@@ -3,7 +3,7 @@ package io.holdfast.replication.site;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.AlarmKeeper.Alarm;
 import io.holdfast.agent.storage.Shares;
-import io.holdfast.agent.tls.Flood;
+import io.holdfast.agent.tls.HandshakeLimiter.Flood;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.modeswitch.SiteAck;
 import io.holdfast.replication.proto.site.v1.Bucket;

@@ -1,9 +1,9 @@
 package io.holdfast.replication.raft;
 
+import com.google.protobuf.ByteString;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.holdfast.agent.tls.Revocations;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.modeswitch.ChangeKind;
@@ -26,6 +26,7 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -185,7 +186,12 @@ class RaftHostTest {
         List<Socket> sockets = new ArrayList<>();
         try {
             for (int i = 0; i < 600; i++) {
-                sockets.add(new Socket("127.10.11.44", l1.member(true, 1).raft().requirePort()));
+                sockets.add(
+                        new Socket(
+                                "127.10.11.44",
+                                l1.member(true, 1).raft().requirePort(),
+                                InetAddress.ofLiteral("127.0.0." + (2 + i % 3)),
+                                0));
             }
             TestNode d1 = node("d1", Site.DR, "127.50.4.4", RaftSettings.LOOPBACK);
             openSmall(l1, d1);

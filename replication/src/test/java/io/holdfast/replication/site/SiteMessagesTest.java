@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.AlarmKeeper.Alarm;
 import io.holdfast.agent.storage.Shares;
-import io.holdfast.agent.tls.Flood;
+import io.holdfast.agent.tls.HandshakeLimiter.Flood;
 import io.holdfast.replication.proto.site.v1.DescribeReply;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.ship.ShipStatus;

@@ -1,4 +1,4 @@
-package io.holdfast.agent.tls;
+package io.holdfast.node.people;
 
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -11,19 +11,18 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
  * Those who wait, in parties within parties: a path names one, from the widest to the narrowest. Among parties side by side
  * that one is next whose last turn is longest ago, so each gets as many turns however many of it wait. Within the narrowest
  * the newest is next: when there are too many for all, the oldest have given up already. For one thread.
  */
-public final class WaitingLine<T> {
+final class WaitingLine<T> {
     /** Parties whose last turn is remembered. */
     private static final int REMEMBERED = 4096;
 
     private final Party all = new Party("");
-    private final SequencedMap<T, List<String>> paths = new LinkedHashMap<>();
+    private final Map<T, List<String>> paths = new HashMap<>();
     private final SequencedMap<String, Long> lastTurn = new LinkedHashMap<>();
     private long events;
 
@@ -40,12 +39,12 @@ public final class WaitingLine<T> {
     }
 
     /** How many wait. */
-    public int size() {
+    int size() {
         return paths.size();
     }
 
     /** @param path no name in it stands for a party of another width elsewhere */
-    public void add(T one, List<String> path) {
+    void add(T one, List<String> path) {
         paths.put(one, path);
         Party party = all;
         for (String name : path) {
@@ -57,7 +56,7 @@ public final class WaitingLine<T> {
     }
 
     /** Takes out whose turn it is. Somebody must wait. */
-    public T next() {
+    T next() {
         T one =
                 first(
                         Comparator.<Party>comparingLong(p -> lastTurn.getOrDefault(p.name, 0L))
@@ -73,12 +72,12 @@ public final class WaitingLine<T> {
     }
 
     /** The parties of a path have used their turn well: it does not count. */
-    public void forgive(List<String> path) {
+    void forgive(List<String> path) {
         path.forEach(lastTurn::remove);
     }
 
     /** Takes out the oldest of the largest party. Somebody must wait. */
-    public T ofLargest() {
+    T ofLargest() {
         T one =
                 first(
                         Comparator.<Party>comparingInt(p -> -p.size)
@@ -86,18 +85,6 @@ public final class WaitingLine<T> {
                         Deque::removeFirst);
         var _ = remove(one);
         return one;
-    }
-
-    /** Moves the oldest to a list, as long as they are so. */
-    void takeOldest(Predicate<T> so, List<T> to) {
-        while (!paths.isEmpty() && so.test(paths.firstEntry().getKey())) {
-            Party party = all;
-            for (String name : paths.firstEntry().getValue()) {
-                party = within(party, name);
-            }
-            to.add(party.own.removeFirst());
-            var _ = remove(to.getLast());
-        }
     }
 
     private T first(Comparator<Party> order, Function<Deque<T>, T> take) {

@@ -1,39 +1,42 @@
 package io.holdfast.agent.tls;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.grpc.Metadata;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.proto.v1.DescribeReply;
 import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
+import io.holdfast.agent.tls.HandshakeLimiter.Flood;
 import io.holdfast.standard.Endpoint;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+/** The limits of a gRPC port, on loopback. */
 @Tag("slow")
-class OpenConnectionsTest {
+class PortLimitsTest {
     private final TestPki pki = new TestPki();
 
     private static final class Empty extends MediaAgentGrpc.MediaAgentImplBase {
@@ -104,7 +107,7 @@ class OpenConnectionsTest {
         TlsMaterial evil = pki.member(PeerIdentity.AGENT, "evil");
         List<Socket> sockets = new ArrayList<>();
         try (GrpcServerHost host = serve()) {
-            for (int i = 0; i < OpenConnections.OF_AGENT; i++) {
+            for (int i = 0; i < ConnectionLimiter.MAX_PER_AGENT; i++) {
                 sockets.add(shakeHands(evil, host.port()));
                 assertThat(sockets.getLast().getInputStream().read()).isNotNegative();
             }
@@ -127,8 +130,9 @@ class OpenConnectionsTest {
     void silentStrangersKeepNobodyOut() throws Exception {
         List<Socket> sockets = new ArrayList<>();
         try (GrpcServerHost host = serve()) {
-            for (int i = 0; i < OpenConnections.STRANGERS + 20; i++) {
-                sockets.add(new Socket("127.0.0.1", host.port()));
+            for (int i = 0; i < 2 * ConnectionLimiter.MAX_PENDING; i++) {
+                InetAddress from = InetAddress.ofLiteral("127.0.0." + (2 + i % 3));
+                sockets.add(new Socket("127.0.0.1", host.port(), from, 0));
             }
             assertServes(host, PeerIdentity.NODE, "d1");
         } finally {
@@ -153,34 +157,44 @@ class OpenConnectionsTest {
         InetAddress thief = InetAddress.ofLiteral("127.0.0.2");
         try (GrpcServerHost host = serve()) {
             long began = System.nanoTime();
-            int all = Doorman.AT_ONCE + Waste.FLOOD / 3;
-            for (int i = 0; i < all; i++) {
-                try (Socket socket = new Socket("127.0.0.1", host.port(), thief, 0)) {
-                    socket.getOutputStream().write(hello);
-                    assertThat(socket.getInputStream().read()).isNotNegative();
-                }
+            int answered = 0;
+            while (!HandshakeLimiter.floods().contains(new Flood(host.port(), "127.0.0.2", ""))) {
+                answered += isAnswered(host.port(), thief, hello) ? 1 : 0;
             }
-            assertThat(Doorman.AT_ONCE + 1 + (System.nanoTime() - began) / 1e9 * Doorman.A_SECOND)
-                    .as("turns since the first")
-                    .isGreaterThan(all);
-            while (Doorman.floods().isEmpty()) {
-                new Socket("127.0.0.1", host.port(), thief, 0).close();
-                Thread.sleep(1);
-            }
-            assertThat(Doorman.floods()).containsExactly(new Flood(host.port(), "127.0.0.2", ""));
+            double seconds = (System.nanoTime() - began) / 1e9;
+            assertThat(answered)
+                    .isBetween(
+                            HandshakeLimiter.BURST / 2,
+                            HandshakeLimiter.BURST
+                                    + 1
+                                    + (int) (seconds * HandshakeLimiter.PER_SECOND));
             assertServes(host, PeerIdentity.AGENT, "victim");
         }
     }
 
+    private static boolean isAnswered(int port, InetAddress from, byte[] hello) throws IOException {
+        try (Socket socket = new Socket("127.0.0.1", port, from, 0)) {
+            socket.getOutputStream().write(hello);
+            return socket.getInputStream().read() >= 0;
+        } catch (SocketException reset) {
+            return false;
+        }
+    }
+
     @Test
-    void aHandshakeWithoutEndIsCut() {
-        Handshake handshake = Handshake.accepted(null);
-        assertThat(handshake.read(2048, () -> {})).isTrue();
-        assertThat(handshake.read(64 << 10, () -> {})).as("with the first call behind it").isTrue();
-        assertThat(handshake.read(1, () -> {})).isFalse();
-        Handshake drip = Handshake.accepted(null);
-        assertThat(IntStream.range(0, 1000).filter(_ -> drip.read(1, () -> {})).count())
-                .isBetween(100L, 300L);
+    void moreAgentsThanTheBurstGetInFromOneAddress() throws Exception {
+        try (GrpcServerHost host = serve();
+                var threads = Executors.newFixedThreadPool(16)) {
+            List<Future<?>> agents = new ArrayList<>();
+            for (int i = 0; i < 2 * HandshakeLimiter.BURST; i++) {
+                String id = "a" + i;
+                agents.add(threads.submit(() -> assertServes(host, PeerIdentity.AGENT, id)));
+            }
+            for (Future<?> agent : agents) {
+                agent.get();
+            }
+            assertThat(HandshakeLimiter.floods()).noneMatch(flood -> flood.port() == host.port());
+        }
     }
 
     /** Each costs the server a thread and a look at the peer, and the peer next to nothing. */
@@ -216,29 +230,5 @@ class OpenConnectionsTest {
                 channel.shutdownNow();
             }
         }
-    }
-
-    @Test
-    void aFloodMakesWayItself() throws Exception {
-        OpenConnections connections = new OpenConnections();
-        List<String> closed = new ArrayList<>();
-        InetAddress honest = InetAddress.getByName("10.0.0.1");
-        var first = connections.met(new InetSocketAddress(honest, 1), () -> closed.add("honest"));
-        for (int i = 0; i < 2 * OpenConnections.STRANGERS; i++) {
-            InetAddress neighbour = InetAddress.getByName("2001:db8::" + Integer.toHexString(i));
-            int number = i;
-            var _ =
-                    connections.met(
-                            new InetSocketAddress(neighbour, 1),
-                            () -> closed.add("evil " + number));
-        }
-        assertThat(closed)
-                .hasSize(OpenConnections.STRANGERS + 1)
-                .startsWith("evil 0", "evil 1")
-                .doesNotContain("honest");
-        PeerIdentity node = new PeerIdentity(UUID.randomUUID(), PeerIdentity.NODE, "d1");
-        first.shaken(node);
-        first.closed();
-        assertThat(closed).doesNotContain("honest");
     }
 }
