@@ -1,8 +1,8 @@
 package io.holdfast.node.rest;
 
-import io.holdfast.agent.tls.ConnectionLimiter;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.agent.tls.ConnectionLimiter;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;

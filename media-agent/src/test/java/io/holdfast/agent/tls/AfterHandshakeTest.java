@@ -1,10 +1,10 @@
 package io.holdfast.agent.tls;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.grpc.netty.shaded.io.netty.channel.SimpleChannelInboundHandler;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;

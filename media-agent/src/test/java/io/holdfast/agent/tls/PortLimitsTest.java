@@ -1,11 +1,11 @@
 package io.holdfast.agent.tls;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.grpc.Metadata;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.proto.v1.DescribeReply;

@@ -1,9 +1,9 @@
 package io.holdfast.replication.raft;
 
-import com.google.protobuf.ByteString;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.holdfast.agent.tls.Revocations;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.modeswitch.ChangeKind;
