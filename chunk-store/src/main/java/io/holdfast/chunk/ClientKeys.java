@@ -108,6 +108,22 @@ public final class ClientKeys {
     }
 
     /**
+     * The same client in another dedup domain. Its own secrets stay, so they still open its older pieces.
+     *
+     * @param recoveryKey public half of that domain's recovery key
+     */
+    public ClientKeys movedTo(
+            UUID newDomain, byte[] domainSecret, PublicKey recoveryKey, SecureRandom random) {
+        requireSecret(domainSecret.length);
+        return new ClientKeys(
+                newDomain,
+                client,
+                domainSecret.clone(),
+                own,
+                recoverySlot(client, ownSecret(epoch()), recoveryKey, random));
+    }
+
+    /**
      * The keys of a client whose own copies are lost, or in a thief's hands: a new own secret, and the older
      * ones from what the record keeps of them.
      *

@@ -10,8 +10,8 @@ import java.util.Arrays;
 
 /**
  * The file {@code client-keys} in an agent's identity folder: the secrets that its backups are sealed with.
- * It is written when the client is added, for the client's own agent and for its stand-in at DR, and only
- * the agent may read it. Servers never have it.
+ * It is written when the client is added, for the client's own agent and for its stand-in at DR, and when the
+ * client moves to another dedup domain. Only the agent may read it. Servers never have it.
  */
 public final class AgentKeys {
     private static final String FILE = "client-keys";

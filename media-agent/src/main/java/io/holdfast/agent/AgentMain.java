@@ -10,7 +10,6 @@ import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.RevocationList;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.agent.wire.ContextCheck;
-import io.holdfast.chunk.ClientKeys;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Release;
@@ -197,7 +196,7 @@ public final class AgentMain {
             RevocationList revocations =
                     RevocationList.open(config.dataDir().resolve("revocations"), tls);
             tls.obey(revocations);
-            ClientKeys keys = AgentKeys.load(config.identityDir());
+            AgentKeyring keys = new AgentKeyring(config.identityDir());
             EpochGuard guard =
                     EpochGuard.openOrCreate(
                             config.dataDir().resolve("epoch"), new Epoch(0, Site.LOCAL));
@@ -222,7 +221,7 @@ public final class AgentMain {
                     new RehearsalService(
                             new RehearsalService.Options(
                                     identity,
-                                    keys,
+                                    keys.get(),
                                     (endpoint, id) ->
                                             channels.channel(endpoint, PeerIdentity.REHEARSAL, id),
                                     config.dataDir().resolve("rehearsal"),
@@ -245,7 +244,7 @@ public final class AgentMain {
                                             InstantSource.system()),
                                     SettingsService.ROLES)
                             .service(
-                                    new CertificateService(tls, revocations),
+                                    new CertificateService(tls, revocations, keys),
                                     CertificateService.ROLES)
                             .start();
             return new Agent(identity, config.listen(), host, service, channels, lock);

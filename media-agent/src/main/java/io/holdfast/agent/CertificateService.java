@@ -10,8 +10,11 @@ import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.RevocationList;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.agent.wire.Errors;
+import io.holdfast.agent.wire.Wire;
+import io.holdfast.standard.FormatException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
@@ -19,16 +22,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Takes renewed certificates and revocations from nodes; each proves itself. Thread-safe. */
+/** Takes renewed certificates, revocations and moves to another dedup domain from nodes; each proves itself. Thread-safe. */
 public final class CertificateService extends CertificatesGrpc.CertificatesImplBase {
     /** Who may call it. */
     public static final Set<String> ROLES = Set.of(PeerIdentity.NODE);
 
     private final TlsMaterial tls;
     private final RevocationList revocations;
+    private final AgentKeyring keys;
 
-    /** With the identity that it renews, and the list that this obeys. */
-    public CertificateService(TlsMaterial tls, RevocationList revocations) {
+    /** With the identity that it renews, the list that this obeys, and the keys that a move changes. */
+    public CertificateService(TlsMaterial tls, RevocationList revocations, AgentKeyring keys) {
+        this.keys = keys;
         this.tls = tls;
         this.revocations = revocations;
     }
@@ -42,6 +47,14 @@ public final class CertificateService extends CertificatesGrpc.CertificatesImplB
             }
             TellReply.Builder reply =
                     TellReply.newBuilder().setRevocationsDigest(revocations.digest());
+            if (request.hasMove()) {
+                try {
+                    keys.follow(request.getMove(), tls);
+                } catch (GeneralSecurityException | FormatException | IOException e) {
+                    reply.setMoveRefused(String.valueOf(e.getMessage()));
+                }
+            }
+            reply.setDomain(Wire.bytes(keys.get().domain()));
             for (X509Certificate certificate : tls.chain()) {
                 reply.addChain(ByteString.copyFrom(certificate.getEncoded()));
             }

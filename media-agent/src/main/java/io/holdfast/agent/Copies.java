@@ -116,7 +116,7 @@ final class Copies {
         this.children = children;
         this.notes = options.dataDir().resolve("copies");
         this.hooks = new Hooks(options.dataDir().resolve("hooks"), "agent", "owner's test program");
-        this.keys = options.keys();
+        this.keys = options.keys().get();
         this.clock = options.clock();
     }
 

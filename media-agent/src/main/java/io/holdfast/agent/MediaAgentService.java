@@ -120,7 +120,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
      * @param guard highest epoch obeyed
      * @param alarms told what only an attacker does
      * @param tls the agent's certificate and key, which open grants
-     * @param keys what the client's backups are sealed with
+     * @param keys what the client's backups are sealed with now
      * @param storage gives a channel to the storage of an id at an endpoint; it is not closed here
      * @param dataDir folder of its own
      * @param workers threads of a job
@@ -132,7 +132,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             EpochGuard guard,
             Alarms alarms,
             TlsMaterial tls,
-            ClientKeys keys,
+            Supplier<ClientKeys> keys,
             BiFunction<Endpoint, String, Channel> storage,
             Path dataDir,
             int workers,
@@ -162,7 +162,8 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         VolumeMethod.clearLeftovers(home);
         this.methods = new Methods(new VolumeMethod(files, files, home), more);
         this.names =
-                new NameIndex(options.dataDir().resolve("names"), options.keys(), options.clock());
+                new NameIndex(
+                        options.dataDir().resolve("names"), options.keys().get(), options.clock());
         this.book = JobBook.open(options.dataDir().resolve("jobs"));
         MethodHost host =
                 new MethodHost(
@@ -543,7 +544,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 () -> {
                     PeerIdentity.currentIn(SERVERS, "lending a piece");
                     check.accept(order.getContext());
-                    return Permits.lend(order, options.keys(), options.tls());
+                    return Permits.lend(order, options.keys().get(), options.tls());
                 });
     }
 

@@ -25,6 +25,7 @@ import io.holdfast.agent.wire.Grants;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Tickets;
 import io.holdfast.agent.wire.Wire;
+import io.holdfast.chunk.ClientKeys;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -103,14 +104,23 @@ final class Orders {
                         id,
                         Wire.record(Wire.uuid(what.getPiece(), "piece id"), what.getFields()),
                         chunking);
-        Method.Backup backup =
-                new Method.Backup(input, piece, options.keys(), incremental, epoch, what);
+        ClientKeys keys = options.keys().get();
+        Method.Backup backup = new Method.Backup(input, piece, keys, incremental, epoch, what);
         Method.Transfer transfer =
                 what.getNamedCount() == 0
                         ? methods.forSource(input).source(backup)
                         : StreamBackup.ofSeveral(backup, methods);
         String versions = versions(input);
         TicketBody ticket = Tickets.read(order.getTicket());
+        if (!ticket.getDomain().equals(Wire.bytes(keys.domain()))) {
+            String name = what.getFields().getClientName();
+            throw Errors.refused(
+                    "The agent of "
+                            + name
+                            + " has the key of another dedup domain than this backup is for",
+                    "If the client was moved just now, run the backup again; else: holdfast client enrol "
+                            + name);
+        }
         Work work =
                 monitor -> {
                     try (RemoteStorage session =
@@ -228,7 +238,9 @@ final class Orders {
 
     /** What opens a piece: the client's own keys, or what another one has granted. */
     PieceKey key(boolean granted, Grant grant) {
-        return granted ? Grants.key(grant, options.tls()) : piece -> piece.open(options.keys());
+        return granted
+                ? Grants.key(grant, options.tls())
+                : piece -> piece.open(options.keys().get());
     }
 
     /** The storage of an order; or the pool that serves in its name, where the ticket has a map. */

@@ -113,7 +113,7 @@ public final class AgentFixture implements AutoCloseable {
                                 agentGuard,
                                 alarms,
                                 agentTls,
-                                keys,
+                                () -> keys,
                                 (at, id) -> channels.channel(at, "storage", id),
                                 dir.resolve("agent"),
                                 2,

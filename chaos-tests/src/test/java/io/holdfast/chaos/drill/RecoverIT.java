@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /** Bare machines come up from the MBR that {@code init} wrote, the passphrase, and a store or the other site (F44, N15). The agents run on all the while. */
 class RecoverIT {
     /** A command that has no operator's context. */
-    private static String bare(int exit, Object... args) {
+    static String bare(int exit, Object... args) {
         StringWriter said = new StringWriter();
         PrintWriter both = new PrintWriter(said);
         int code =

@@ -5,6 +5,7 @@ import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.init.ClientDomain;
 import io.holdfast.node.init.ClientSecrets;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.init.RecordedKey;
@@ -195,6 +196,8 @@ final class Writes {
         return List.of(
                 agentKeys(client),
                 ClientSecrets.fields(client),
+                client.optional().getOrDefault(ClientDomain.MOVE, ""),
+                ClientDomain.former(client),
                 ClientResource.of(client).domainKey());
     }
 

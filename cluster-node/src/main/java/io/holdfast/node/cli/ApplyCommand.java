@@ -5,6 +5,7 @@ import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.recordfile.Kind;
 import io.holdfast.node.recordfile.RecordFile;
 import io.holdfast.node.recordfile.RecordPlan;
@@ -70,7 +71,8 @@ final class ApplyCommand extends ApiCommand {
     @Option(
             names = "--passphrase-file",
             paramLabel = "FILE",
-            description = "For new clients, where this operator has no share of the data key.")
+            description =
+                    "For new and moved clients, where this operator has no share of the data key.")
     private @Nullable Path passphraseFile;
 
     @Option(
@@ -122,6 +124,12 @@ final class ApplyCommand extends ApiCommand {
         output.note(shown.stripTrailing());
         costs.accept(cluster, confirmation, output);
         List<Path> folders = new ArrayList<>();
+        DedupDomains domains = new DedupDomains(cluster, passphraseFile);
+        List<Change> changes = new ArrayList<>();
+        for (Change change : plan.changes()) {
+            changes.add(domains.withMove(change));
+        }
+        plan = new RecordPlan(changes, plan.others());
         Saved<?> saved = write(cluster, plan, output, folders);
         output.saved(
                 saved.with(new Shown(plan.changes(), plan.others(), costs.forecast())),
@@ -245,7 +253,7 @@ final class ApplyCommand extends ApiCommand {
             return List.of();
         }
         String name = change.resource().name();
-        List<String> lines = new ArrayList<>();
+        List<String> lines = new ArrayList<>(DedupDomains.consequences(change));
         for (RecordPlan.Difference field : change.fields()) {
             boolean atDr = field.key().equals("drAddress");
             if (field.key().equals("catalog")) {
@@ -289,9 +297,16 @@ final class ApplyCommand extends ApiCommand {
 
     private static String field(Verb verb, RecordPlan.Difference field) {
         String after = shown(field.after());
+        if (verb == Verb.CHANGE && field.key().equals(DedupDomains.FIELD)) {
+            return field.key() + " " + keyName(field.before()) + " -> " + keyName(field.after());
+        }
         return verb == Verb.ADD
                 ? field.key() + " " + after
                 : field.key() + " " + shown(field.before()) + " -> " + after;
+    }
+
+    private static String keyName(String value) {
+        return value.isEmpty() ? ClusterInit.DOMAIN_KEY : value;
     }
 
     private static String shown(String value) {

@@ -94,7 +94,7 @@ final class BootstrapCommand {
             boolean isNew = !FieldOptions.given(spec, Kind.CLIENT).isEmpty();
             ClientCommand.Keyed client =
                     isNew
-                            ? ClientCommand.Add.fresh(cluster, spec, name, passphraseFile)
+                            ? ClientCommand.Add.fresh(cluster, spec, name, false, passphraseFile)
                             : known(cluster);
             List<Path> files = files(out, ClientResource.of(client.view().toResource()));
             List<Path> unfinished = new ArrayList<>();
@@ -166,16 +166,14 @@ final class BootstrapCommand {
                                             "There is no client " + name + ".",
                                             "To add it, say what is backed up: --source /srv"));
             Resource client = view.toResource();
-            Resource key =
-                    ClientCommand.named(
-                                    cluster,
-                                    Resource.Type.DOMAIN_KEY,
-                                    ClientResource.of(client).domainKey())
-                            .toResource();
+
             return new ClientCommand.Keyed(
                     view,
                     Enrolment.byPassphrase(
-                            client, key, passphraseFile, ClientCommand.isRevoked(cluster, client)));
+                            cluster,
+                            client,
+                            passphraseFile,
+                            ClientCommand.isRevoked(cluster, client)));
         }
     }
 

@@ -89,6 +89,7 @@ final class ClientCommand {
             footer = {
                 "",
                 "Example: holdfast client add db1 --source /etc --source /srv",
+                "         holdfast client add hr --source /srv --private",
                 "         holdfast client add thermostat-7 --method settings",
                 "         holdfast client add --from hosts.csv --source /etc > lines.csv",
                 "         holdfast client add crit --address 10.10.11.22 \\",
@@ -108,7 +109,7 @@ final class ClientCommand {
                 names = "--passphrase-file",
                 paramLabel = "FILE",
                 description =
-                        "First line: the passphrase that opens the data key. Needed only where this"
+                        "First line: the passphrase that opens the data key. Needed for a private dedup domain, and where this"
                                 + " operator has no share of the key.")
         private @Nullable Path passphraseFile;
 
@@ -116,6 +117,12 @@ final class ClientCommand {
                 names = "--invite",
                 description = "Print lines to paste, also with --address HOST:PORT.")
         private boolean invite;
+
+        @Option(
+                names = "--private",
+                description =
+                        "Give it a dedup domain of its own, with a new key private-NAME. Needs the passphrase.")
+        private boolean isPrivate;
 
         @Option(
                 names = "--method",
@@ -163,6 +170,12 @@ final class ClientCommand {
                 throw new Problem(
                         ExitCode.USAGE, "Both NAME and --from say whom to add.", "Leave one out.");
             }
+            if (isPrivate) {
+                throw new Problem(
+                        ExitCode.USAGE,
+                        "--private is for one client, and --from adds many.",
+                        "Add them, then: holdfast client set NAME --private");
+            }
             var wishes =
                     new ClientImport.Wishes(
                             FieldOptions.given(spec, Kind.CLIENT),
@@ -178,9 +191,13 @@ final class ClientCommand {
             FieldOptions.add(command, Kind.CLIENT, true, Set.of("address", "owner", "group"));
         }
 
-        private static ClientResource client(ClusterClient cluster, CommandSpec spec, String name) {
+        private static ClientResource client(
+                ClusterClient cluster, CommandSpec spec, String name, boolean isPrivate) {
             Map<String, String> given =
                     completed(FieldOptions.given(spec, Kind.CLIENT), name, cluster);
+            if (isPrivate) {
+                DedupDomains.namePrivateKey(given, name);
+            }
             return ClientResource.of(
                     RecordPlan.change(
                                     new RecordFile.Entry(Kind.CLIENT, name, given, "", 1),
@@ -191,9 +208,13 @@ final class ClientCommand {
                             .toResource());
         }
 
-        /** The client that a command's fields describe, with its first keys. Nothing is written yet. */
+        /** The client that a command's fields describe, with its first keys. Nothing but a private key is written yet. */
         static Keyed fresh(
-                ClusterClient cluster, CommandSpec spec, String name, @Nullable Path passphraseFile)
+                ClusterClient cluster,
+                CommandSpec spec,
+                String name,
+                boolean isPrivate,
+                @Nullable Path passphraseFile)
                 throws IOException {
             if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,62}")) {
                 throw new Problem(
@@ -203,9 +224,9 @@ final class ClientCommand {
                                 + "' cannot be a client's name: its agents' folders are called so.",
                         "Use letters, digits, '.', '_' and '-', at most 63.");
             }
-            ClientResource client = client(cluster, spec, name);
+            ClientResource client = client(cluster, spec, name, isPrivate);
             String group = client.group();
-            String domainKey = client.domainKey();
+
             List<ResourceView> others =
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word()));
             if (others.stream().anyMatch(r -> r.name().equals(name))) {
@@ -230,22 +251,16 @@ final class ClientCommand {
                                         + " its nodes were started; try again in a moment."
                                 : "Groups: " + String.join(", ", groups) + ".");
             }
-            ResourceView key =
-                    cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word())).stream()
-                            .filter(r -> r.name().equals(domainKey))
-                            .findFirst()
-                            .orElseThrow(() ->
-                                    new Problem(
-                                            ExitCode.FAILED,
-                                            "There is no domain key " + domainKey + ".",
-                                            "The one that init made is called "
-                                                    + ClusterInit.DOMAIN_KEY
-                                                    + "."));
+            DedupDomains domains = new DedupDomains(cluster, passphraseFile);
+            if (isPrivate) {
+                domains.makePrivateKey(name);
+            }
+            Resource key = domains.key(client.domainKey());
             UUID id = Uuid7.of(InstantSource.system().millis(), new SecureRandom());
             Resource resource = client.toResource(id);
             return new Keyed(
                     ResourceView.of(resource, 0),
-                    Enrolment.firstKeys(cluster, resource, key.toResource(), passphraseFile));
+                    Enrolment.firstKeys(cluster, resource, key, passphraseFile));
         }
 
         @Override
@@ -253,7 +268,7 @@ final class ClientCommand {
             if (from != null) {
                 return addAll(from, cluster, output);
             }
-            Keyed fresh = fresh(cluster, spec, name, passphraseFile);
+            Keyed fresh = fresh(cluster, spec, name, isPrivate, passphraseFile);
             ResourceView added = fresh.view();
             ClientKeys keys = fresh.keys();
             UUID id = added.id();
@@ -434,11 +449,10 @@ final class ClientCommand {
                 read = read.with("drAddress", withPort(drAddress));
             }
             Resource client = read.toResource();
-            Resource key =
-                    named(cluster, Resource.Type.DOMAIN_KEY, ClientResource.of(client).domainKey())
-                            .toResource();
+
             Optional<Site> only = only(cluster, client);
-            ClientKeys keys = Enrolment.byPassphrase(client, key, passphraseFile, only.isEmpty());
+            ClientKeys keys =
+                    Enrolment.byPassphrase(cluster, client, passphraseFile, only.isEmpty());
             if (!folder) {
                 Saved<Inviting.Agents> invited =
                         new Inviting(cluster, validity)

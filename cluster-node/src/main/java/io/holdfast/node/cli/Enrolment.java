@@ -3,11 +3,13 @@ package io.holdfast.node.cli;
 import io.holdfast.agent.pki.Pem;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.RecoveryKey;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.ClientDomain;
 import io.holdfast.node.init.ClientEnrolment;
 import io.holdfast.node.init.ClientSecrets;
 import io.holdfast.node.init.DomainSecret;
@@ -21,6 +23,7 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -43,7 +46,7 @@ final class Enrolment {
                         cluster.context().identity(), DomainKeyResource.of(domainKey).domain());
         return passphraseFile == null && share.isPresent()
                 ? share.get().newClient(client.id(), new SecureRandom())
-                : byPassphrase(client, domainKey, passphraseFile, true);
+                : byPassphrase(cluster, client, passphraseFile, true);
     }
 
     /** What lets this operator add clients to a dedup domain: their own share of it, or one that the passphrase opens. */
@@ -63,7 +66,7 @@ final class Enrolment {
                     ExitCode.FAILED,
                     "The passphrase does not open domain key "
                             + domainKey.name()
-                            + "; no client was added.",
+                            + "; no client was added or moved.",
                     "Use the passphrase that init was given.");
         } finally {
             Arrays.fill(passphrase, '\0');
@@ -84,15 +87,27 @@ final class Enrolment {
 
     /** @param rotate whether the client gets a new secret */
     static ClientKeys byPassphrase(
-            Resource client, Resource domainKey, @Nullable Path passphraseFile, boolean rotate)
+            ClusterClient cluster, Resource client, @Nullable Path passphraseFile, boolean rotate)
             throws IOException {
+        Resource domainKey =
+                new DedupDomains(cluster, passphraseFile)
+                        .key(ClientResource.of(client).domainKey());
         DomainKeyResource key = DomainKeyResource.of(domainKey);
         char[] passphrase = Passphrases.read(passphraseFile, false);
         try {
+            List<RecoveryKey> former = new ArrayList<>();
+            for (ResourceView view :
+                    cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()))) {
+                DomainKeyResource other = DomainKeyResource.of(view.toResource());
+                if (ClientDomain.hasLeft(client, other.domain())) {
+                    former.add(DomainSecret.open(other, passphrase).recoveryKey());
+                }
+            }
             return ClientSecrets.open(
                     client,
                     key.domain(),
                     DomainSecret.open(key, passphrase),
+                    former,
                     rotate,
                     new SecureRandom());
         } catch (WrongPassphrase e) {

@@ -38,9 +38,7 @@ final class FieldOptions {
      */
     static void add(CommandSpec command, Kind kind, boolean isNew, Set<String> left) {
         for (Field field : kind.fields()) {
-            if (field.fixed() && !isNew) {
-                continue;
-            }
+
             OptionSpec.Builder option =
                     OptionSpec.builder(field.option())
                             .type(field.isList() ? String[].class : String.class)

@@ -2,6 +2,7 @@ package io.holdfast.node.cli;
 
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.DomainSecret;
 import io.holdfast.node.init.DomainShare;
@@ -100,6 +101,17 @@ final class KeyCommand {
         }
     }
 
+    /** Makes a key, and gives this operator a share of it. The passphrase must have been checked. */
+    static Saved<ResourceView> make(ClusterClient cluster, String name, char[] passphrase)
+            throws IOException {
+        DomainKeyResource key =
+                DomainSecret.create(name, Jobs.newId(), passphrase, new SecureRandom());
+        ResourceView resource = ResourceView.of(key.toResource(Jobs.newId()), 0);
+        // First the share: one without its key harms nobody.
+        DomainShare.of(key.domain(), open(key, passphrase)).save(cluster.context().identity());
+        return cluster.write(api -> api.putResource(resource));
+    }
+
     /** A command that needs the cluster's passphrase, and wipes it afterwards. */
     abstract static class WithPassphrase extends ApiCommand {
         @Option(
@@ -134,9 +146,7 @@ final class KeyCommand {
             name = "add",
             description = {
                 "Add a dedup domain with a key of its own.",
-                "Whoever has a client of a domain and a store's disk can confirm guesses",
-                "about the files of the domain's other clients. Give clients with such",
-                "secrets a domain of their own."
+                "Clients of one domain can find out whether another one has the same data. Give a client with guessable secrets a domain of its own."
             },
             footer = {"", "Example: holdfast key add payroll --passphrase-file passphrase.txt"})
     static final class Add extends WithPassphrase {
@@ -152,15 +162,15 @@ final class KeyCommand {
                         "There is a key " + name + " already; nothing was changed.",
                         "Choose another name.");
             }
-            DomainKeyResource key =
-                    DomainSecret.create(name, Jobs.newId(), passphrase, new SecureRandom());
-            ResourceView resource = ResourceView.of(key.toResource(Jobs.newId()), 0);
-            // First the share: one without its key harms nobody.
-            DomainShare.of(key.domain(), open(key, passphrase)).save(cluster.context().identity());
+            Saved<ResourceView> saved = make(cluster, name, passphrase);
+            UUID domain = DomainKeyResource.of(saved.result().toResource()).domain();
             output.saved(
-                    cluster.write(api -> api.putResource(resource))
-                            .with(new Shown(name, key.domain(), List.of(), true)),
-                    "Key " + name + " is made. Give it to a new client with --domain-key " + name);
+                    saved.with(new Shown(name, domain, List.of(), true)),
+                    "Key "
+                            + name
+                            + " is made. Give it to a client with --domain-key "
+                            + name
+                            + ", in client add or client set.");
         }
     }
 
@@ -215,7 +225,8 @@ final class KeyCommand {
     /** Removes a key. */
     @Command(
             name = "remove",
-            description = "Remove a key. Refused while a client has it, also a retired one.",
+            description =
+                    "Remove a key. Refused while a client has it or had it, also a retired one.",
             footer = {"", "Example: holdfast key remove payroll"})
     static final class Remove extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast key list.")

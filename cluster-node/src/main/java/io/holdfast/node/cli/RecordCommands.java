@@ -6,6 +6,7 @@ import io.holdfast.node.api.Recoverability;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.recordfile.Field;
 import io.holdfast.node.recordfile.Kind;
 import io.holdfast.node.recordfile.RecordFile;
@@ -117,10 +118,10 @@ final class RecordCommands {
     }
 
     private static boolean isNamed(ResourceView resource, String nameOrId) {
- return resource.name().equals(nameOrId) || resource.id().toString().equals(nameOrId);
- }
+        return resource.name().equals(nameOrId) || resource.id().toString().equals(nameOrId);
+    }
 
- /** One of them. */
+    /** One of them. */
     private abstract static class Verb extends ApiCommand {
         final Kind kind;
         final AlertCommand.Secret secret = new AlertCommand.Secret();
@@ -284,6 +285,8 @@ final class RecordCommands {
 
         @Mixin private Confirmation confirmation = new Confirmation();
 
+        private final DedupDomains.Options domain = new DedupDomains.Options();
+
         Set(Kind kind) {
             super(kind);
         }
@@ -295,27 +298,50 @@ final class RecordCommands {
                     "Change "
                             + one()
                             + ". What is not named stays; an empty value, '', takes one away."
- + (kind == Kind.POLICY ? " With --retention, a policy that does not exist is made." : ""),
+                            + (kind == Kind.POLICY
+                                    ? " With --retention, a policy that does not exist is made."
+                                    : ""),
                     kind.example());
             takeFields(command, false);
+            if (kind == Kind.CLIENT) {
+                command.addMixin("domain", CommandSpec.forAnnotatedObject(domain));
+                command.usageMessage()
+                        .footer(
+                                "",
+                                "Example: holdfast client set " + kind.example(),
+                                "         holdfast client set db1 --domain-key payroll",
+                                "         holdfast client set db1 --private");
+            }
         }
 
         @Override
         int run(ClusterClient cluster, Output output) throws IOException {
             Map<String, String> given = given(cluster);
-            if (given.isEmpty() && !secret.isGiven()) {
+            if (given.isEmpty() && !secret.isGiven() && !domain.isPrivate) {
                 throw new Problem(
                         ExitCode.USAGE,
                         "Nothing to set for " + kind.called(name) + ".",
                         "See: " + spec.qualifiedName() + " --help");
             }
-            if (kind == Kind.POLICY && given.containsKey("retention") && all(cluster).stream().noneMatch(r -> isNamed(r, name))) {
- output.note("There is no policy " + name + " yet: making it.");
- return write(cluster, output, confirmation,
-   RecordPlan.change(new RecordFile.Entry(kind, name, given, "", 1), Optional.empty(), Jobs::newId).orElseThrow());
- }
- ResourceView old = named(cluster, name);
- Map<String, String> words = new LinkedHashMap<>(kind.words(old.toResource()));
+            if (kind == Kind.POLICY
+                    && given.containsKey("retention")
+                    && all(cluster).stream().noneMatch(r -> isNamed(r, name))) {
+                output.note("There is no policy " + name + " yet: making it.");
+                return write(
+                        cluster,
+                        output,
+                        confirmation,
+                        RecordPlan.change(
+                                        new RecordFile.Entry(kind, name, given, "", 1),
+                                        Optional.empty(),
+                                        Jobs::newId)
+                                .orElseThrow());
+            }
+            ResourceView old = named(cluster, name);
+            if (domain.isPrivate) {
+                DedupDomains.namePrivateKey(given, old.name());
+            }
+            Map<String, String> words = new LinkedHashMap<>(kind.words(old.toResource()));
             words.putAll(given);
             Optional<RecordPlan.Change> change =
                     RecordPlan.change(
@@ -327,12 +353,18 @@ final class RecordCommands {
                 output.result(old, "It is so already: " + kind.called(old.name()) + ".");
                 return ExitCode.DONE;
             }
+            DedupDomains domains = new DedupDomains(cluster, domain.passphraseFile);
+            if (domain.isPrivate) {
+                domains.makePrivateKey(old.name());
+            }
             return write(
                     cluster,
                     output,
                     confirmation,
-                    change.orElseGet(() ->
-                            new RecordPlan.Change(RecordPlan.Verb.CHANGE, kind, old, List.of())));
+                    domains.withMove(
+                            change.orElseGet(() ->
+                                    new RecordPlan.Change(
+                                            RecordPlan.Verb.CHANGE, kind, old, List.of()))));
         }
     }
 
@@ -421,8 +453,11 @@ final class RecordCommands {
             if (!comment.isEmpty()) {
                 table.row("comment", comment.replace("\n", " "));
             }
-            kind.words(view.toResource())
-                    .forEach((key, value) -> table.row(key, value.replace("\n", ", ")));
+            Map<String, String> words = new LinkedHashMap<>(kind.words(view.toResource()));
+            if (kind == Kind.CLIENT) {
+                words.putIfAbsent(DedupDomains.FIELD, ClusterInit.DOMAIN_KEY);
+            }
+            words.forEach((key, value) -> table.row(key, value.replace("\n", ", ")));
             backups.ifPresent(b -> {
                 table.row(
                         "last good backup",

@@ -2,10 +2,14 @@ package io.holdfast.node.init;
 
 import io.holdfast.agent.DurableFile;
 import io.holdfast.agent.pki.Der;
+import io.holdfast.agent.proto.v1.DomainMove;
+import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.agent.wire.DomainMoves;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Resource;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -14,6 +18,7 @@ import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.util.Base64;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -81,5 +86,17 @@ public final class DomainShare {
     /** The keys of a client that is new in this domain. */
     public ClientKeys newClient(UUID client, SecureRandom random) {
         return ClientKeys.create(domain, client, secret, recoveryKey, random);
+    }
+
+    /** The order that moves a client's agents, which have these keys, into this domain. */
+    public DomainMove move(Resource client, List<PublicKey> agents, TlsMaterial administrator) {
+        return DomainMoves.make(
+                client.id(),
+                ClientDomain.nextNumber(client),
+                domain,
+                secret,
+                recoveryKey,
+                agents,
+                administrator);
     }
 }

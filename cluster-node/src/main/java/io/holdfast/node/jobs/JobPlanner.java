@@ -567,7 +567,7 @@ public final class JobPlanner {
         }
     }
 
-    /** The dedup domain that a piece was sealed in: that of its client, or the only one there is. */
+    /** The present dedup domain of a piece's client, for a ticket to read. Only the piece's header says which one it was sealed in. */
     public static DomainKeyResource keyOf(RecordView lookup, CatalogRecord row) {
         return lookup.client(row.client())
                 .map(lookup::key)

@@ -405,6 +405,7 @@ public final class JobRunner implements AutoCloseable {
         Context before = follower.preparing.attach();
         try {
             preparation.prepare(job, line -> journal.line(job.id(), line));
+            DomainMoveDelivery.before(job, RecordView.in(log.state()), peers);
         } catch (ApiException | RemoteException e) {
             if (!follower.patience.wasAsked()) {
                 throw e;

@@ -13,7 +13,6 @@ import java.util.Optional;
  *     with dots for a list, whose values stand in lines of their own
  * @param required whether a resource must have it
  * @param names the type of the resource that it names, if it names one
- * @param fixed whether it stays as it was when the resource was made
  * @param description one or two sentences
  */
 public record Field(
@@ -21,17 +20,16 @@ public record Field(
         String label,
         boolean required,
         Optional<Resource.Type> names,
-        boolean fixed,
         String description) {
     /** The label of what is true or false. */
     public static final String TRUTH = "true|false";
 
     static Field required(String key, String label, String description) {
-        return new Field(key, label, true, Optional.empty(), false, description);
+        return new Field(key, label, true, Optional.empty(), description);
     }
 
     static Field optional(String key, String label, String description) {
-        return new Field(key, label, false, Optional.empty(), false, description);
+        return new Field(key, label, false, Optional.empty(), description);
     }
 
     static Field naming(String key, Resource.Type type, String description) {
@@ -40,16 +38,11 @@ public record Field(
                 type.word().toUpperCase(Locale.ROOT).replace('-', '_'),
                 true,
                 Optional.of(type),
-                false,
                 description);
     }
 
     Field optional() {
-        return new Field(key, label, false, names, fixed, description);
-    }
-
-    Field ofANewOneOnly() {
-        return new Field(key, label, required, names, true, description);
+        return new Field(key, label, false, names, description);
     }
 
     /** Whether it is true or false. */

@@ -156,9 +156,10 @@ public enum Kind {
             Field.naming(
                             "domainKey",
                             Resource.Type.DOMAIN_KEY,
-                            "Its dedup domain. Default: " + ClusterInit.DOMAIN_KEY + ".")
-                    .optional()
-                    .ofANewOneOnly(),
+                            "Its dedup domain: data that clients of one key have in common is stored once. After a change, its next backup is sent whole. Default: "
+                                    + ClusterInit.DOMAIN_KEY
+                                    + ".")
+                    .optional(),
             Field.optional(
                     "exclude",
                     "PATTERN...",
@@ -348,7 +349,8 @@ public enum Kind {
         Map<String, String> words = new LinkedHashMap<>();
         for (Field field : fields) {
             String value = value(resource, field.key());
-            if (!value.isEmpty() && !(field.fixed() && value.equals(ClusterInit.DOMAIN_KEY))) {
+            if (!value.isEmpty()
+                    && !(field.key().equals("domainKey") && value.equals(ClusterInit.DOMAIN_KEY))) {
                 words.put(field.key(), value);
             }
         }

@@ -187,18 +187,17 @@ public record RecordPlan(List<Change> changes, List<String> others) {
                                                 after.getOrDefault(key, "")))
                                 .filter(d -> !d.before().equals(d.after()))
                                 .toList());
-        for (Field field : kind.fields()) {
-            if (field.fixed()
-                    && old.isPresent()
-                    && fields.stream().anyMatch(d -> d.key().equals(field.key()))) {
-                throw new FormatException(
-                        kind.called(entry.name()) + ", '" + field.key() + "'",
-                        after.getOrDefault(field.key(), ""),
-                        0,
-                        "'"
-                                + before.getOrDefault(field.key(), ClusterInit.DOMAIN_KEY)
-                                + "', as when it was added");
-            }
+        // A file from before a move must not take the client back into the shared domain unnoticed.
+        if (before.containsKey("domainKey") && !entry.words().containsKey("domainKey")) {
+            throw new FormatException(
+                    kind.called(entry.name()) + ", 'domainKey'",
+                    "",
+                    0,
+                    "'"
+                            + before.get("domainKey")
+                            + "', which it has; or '"
+                            + ClusterInit.DOMAIN_KEY
+                            + "', to move it there");
         }
         if (fields.isEmpty()) {
             fields.add(

@@ -6,6 +6,7 @@ import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.CertificateService;
 import io.holdfast.agent.pki.Pem;
 import io.holdfast.agent.proto.v1.CertificatesGrpc;
+import io.holdfast.agent.proto.v1.DomainMove;
 import io.holdfast.agent.proto.v1.TellReply;
 import io.holdfast.agent.proto.v1.TellRequest;
 import io.holdfast.agent.tls.GrpcTls;
@@ -21,9 +22,11 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.AgentIssuer;
+import io.holdfast.node.init.ClientDomain;
 import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.RecordedKey;
 import io.holdfast.node.jobs.AgentWords;
+import io.holdfast.node.jobs.DomainMoveDelivery;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.Tempo;
 import io.holdfast.replication.site.MachineReport;
@@ -67,7 +70,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The certificates that this node has to do with: its own, and those of the agents of its site, which it
  * renews when two thirds of their life are over. It follows the revocations in the record, and tells the
- * agents. Thread-safe.
+ * agents of them, and of moves to another dedup domain. Thread-safe.
  *
  * <p>Every node of a site does this for all its agents: each needs only one of them, and a renewal that comes
  * second changes nothing.
@@ -111,16 +114,18 @@ public final class Certificates implements AutoCloseable {
      * An agent as it was seen last.
      *
      * @param life of its certificate; absent while it has shown no good one
-     * @param digest of the revocations that it knows
+     * @param digest of what it was told: see {@link #news}
      * @param busy whether it is being asked now
      * @param nextNanos when it is asked again, unless there is news
+     * @param isReached whether it answered the last time, with a good certificate
      */
     private record Seen(
             @Nullable Life life,
             String digest,
             boolean busy,
             long nextNanos,
-            @Nullable String problem) {}
+            @Nullable String problem,
+            boolean isReached) {}
 
     /** All that is kept of an agent's certificate: parsed, those of 10,000 clients take 50 MB. */
     private record Life(Instant begins, Instant until) {
@@ -217,8 +222,8 @@ public final class Certificates implements AutoCloseable {
             if ((last == null
                             ? isNew
                             : !last.busy()
-                                    && last.problem() == null
-                                    && !last.digest().equals(digest))
+                                    && last.isReached()
+                                    && !last.digest().equals(news(digest, client.resource())))
                     && hasKey(client.resource())) {
                 begin(client.resource(), () -> tellNews(client.resource()));
             }
@@ -235,6 +240,12 @@ public final class Certificates implements AutoCloseable {
                         }
                     });
         }
+    }
+
+    /** Changes when there is something new to tell a client's agent. */
+    private static String news(String revocationsDigest, Resource client) {
+        String move = client.optional().get(ClientDomain.MOVE);
+        return move == null ? revocationsDigest : revocationsDigest + " " + move.hashCode();
     }
 
     /** Since the round before; true in the first one. */
@@ -273,8 +284,14 @@ public final class Certificates implements AutoCloseable {
                 client.id(),
                 (_, last) ->
                         last == null
-                                ? new Seen(null, "", true, 0, null)
-                                : new Seen(last.life(), last.digest(), true, 0, last.problem()));
+                                ? new Seen(null, "", true, 0, null, false)
+                                : new Seen(
+                                        last.life(),
+                                        last.digest(),
+                                        true,
+                                        0,
+                                        last.problem(),
+                                        last.isReached()));
         threads.execute(visit);
     }
 
@@ -292,7 +309,7 @@ public final class Certificates implements AutoCloseable {
     }
 
     private void visit(Resource client) {
-        Seen last = seen.getOrDefault(client.id(), new Seen(null, "", true, 0, null));
+        Seen last = seen.getOrDefault(client.id(), new Seen(null, "", true, 0, null, false));
         Seen next;
         try {
             next = ask(client);
@@ -312,7 +329,12 @@ public final class Certificates implements AutoCloseable {
 
     private static Seen silent(Seen last, String why) {
         return new Seen(
-                last.life(), last.digest(), false, System.nanoTime() + SILENT.toNanos(), why);
+                last.life(),
+                last.digest(),
+                false,
+                System.nanoTime() + SILENT.toNanos(),
+                why,
+                false);
     }
 
     /** Whose agent this node looks after: that of its site. While DR is active, also the one agent of a device. */
@@ -351,17 +373,26 @@ public final class Certificates implements AutoCloseable {
                     more.addChain(ByteString.copyFrom(c.getEncoded()));
                 }
             }
+            Optional<DomainMove> move = DomainMoveDelivery.of(RecordView.in(record.get()), client);
+            move.ifPresent(more::setMove);
             if (!more.build().equals(TellRequest.getDefaultInstance())) {
                 reply = agent.tell(more.build());
             }
             List<X509Certificate> shown = CertificateService.read(reply.getChainList());
             boolean good = isOf(client, shown);
+            TellReply answer = reply;
+            String notMoved =
+                    move.flatMap(m ->
+                                    DomainMoveDelivery.failure(client, keySite(client), m, answer))
+                            .map(e -> e.getMessage() + ". " + e.next())
+                            .orElse(null);
             return new Seen(
                     good ? Life.of(shown.getFirst()) : null,
-                    told,
+                    news(told, client),
                     false,
                     System.nanoTime() + config.certificates().every().toNanos(),
-                    good ? null : "Its agent shows a certificate that is not good here");
+                    good ? notMoved : "Its agent shows a certificate that is not good here",
+                    good);
         } finally {
             channel.shutdownNow();
         }

@@ -5,6 +5,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.init.ClientDomain;
 import io.holdfast.node.init.ClientSecrets;
 import io.holdfast.node.jobs.Quota;
 import io.holdfast.node.record.RecordView;
@@ -27,6 +28,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -197,9 +199,18 @@ public final class Harm {
         if (now.view().retired() && !was.view().retired()) {
             found.add("Retired");
         }
-        if (!secrets(after, now).containsAll(secrets(before, was))
-                || !was.view().domainKey().equals(now.view().domainKey())) {
+        Resource from = resource(before, was);
+        Resource to = resource(after, now);
+        boolean moves = !was.view().domainKey().equals(now.view().domainKey());
+        if (!ClientSecrets.fields(to).entrySet().containsAll(ClientSecrets.fields(from).entrySet())
+                || !ClientDomain.former(to).containsAll(ClientDomain.former(from))
+                || (moves && !ClientDomain.hasLeft(to, before.key(was).domain()))) {
             found.add("The record would lose keys of");
+        } else if (moves
+                || !Objects.equals(
+                        from.optional().get(ClientDomain.MOVE),
+                        to.optional().get(ClientDomain.MOVE))) {
+            found.add("Moved to another dedup domain");
         }
         return found;
     }
@@ -221,9 +232,8 @@ public final class Harm {
                 || (now.excludeCaches() && !was.excludeCaches());
     }
 
-    private static Set<Map.Entry<String, String>> secrets(RecordView record, Client client) {
-        return ClientSecrets.fields(record.state().resource(client.id()).orElseThrow().resource())
-                .entrySet();
+    private static Resource resource(RecordView record, Client client) {
+        return record.state().resource(client.id()).orElseThrow().resource();
     }
 
     private static Resource schedule(RecordView record, Client client) {

@@ -3,11 +3,13 @@ package io.holdfast.node.service;
 import io.holdfast.agent.Memo;
 import io.holdfast.agent.files.FileScanner;
 import io.holdfast.agent.push.Attested;
+import io.holdfast.agent.wire.DomainMoves;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.init.ClientDomain;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.init.SignOn;
 import io.holdfast.node.lifetime.Garbage;
@@ -22,6 +24,7 @@ import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
@@ -176,6 +179,7 @@ final class ResourceService {
             Resource read = ResourceFields.canonical(resource);
             if (read.type() == Resource.Type.CLIENT) {
                 requirePatterns(ClientResource.of(read));
+                var _ = ClientDomain.move(read).map(DomainMoves::terms);
             }
             return resource;
         } catch (FormatException e) {
@@ -217,12 +221,28 @@ final class ResourceService {
 
     private void requireUnneeded(UUID id) {
         requireNoPieces(id);
+        stored(log.state(), id)
+                .filter(r -> r.type() == Resource.Type.DOMAIN_KEY)
+                .ifPresent(this::requireNoFormerClient);
         stored(log.state(), id).ifPresent(ResourceService::requireNotTheLeaders);
         if (Verdicts.isEvidence(log.state(), id)) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "Refused: a verdict stays as long as its client does",
                     "Let an owner judge a new test");
+        }
+    }
+
+    private void requireNoFormerClient(Resource key) {
+        UUID domain = DomainKeyResource.of(key).domain();
+        for (VersionedResource client : log.state().resources(Resource.Type.CLIENT)) {
+            if (ClientDomain.hasLeft(client.resource(), domain)) {
+                throw new ApiException(
+                        ApiException.Kind.REFUSED,
+                        "Refused: key '%s' cannot go: client '%s' had it, and needs it for its older backups and for a new enrolment"
+                                .formatted(key.name(), client.resource().name()),
+                        "Keep the key as long as that client exists");
+            }
         }
     }
 

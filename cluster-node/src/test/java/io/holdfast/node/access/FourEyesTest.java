@@ -3,6 +3,8 @@ package io.holdfast.node.access;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
+import io.holdfast.agent.proto.v1.DomainMove;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ApprovalApi;
 import io.holdfast.node.api.ApprovalApi.State;
@@ -13,10 +15,12 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.approvals.QueuePage;
+import io.holdfast.node.init.ClientDomain;
 import io.holdfast.node.jobs.Estate;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.node.view.Needs;
+import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
@@ -199,6 +203,28 @@ class FourEyesTest {
                 .contains(field, value);
         approve(sam, id);
         assertThat(scene.view(type, name).info()).containsEntry(field, value);
+    }
+
+    @Test
+    void aMoveToAnotherDedupDomainWaits() {
+        scene.cluster.put(
+                DomainKeyResource.of("payroll", new UUID(7, 7), 1, Map.of("secret", new byte[1]))
+                        .toResource(new UUID(9, 7)));
+        ResourceView www = scene.view("client", "www");
+        UUID before = DomainKeyResource.of(scene.view("domain-key", "main").toResource()).domain();
+        Resource moved =
+                ClientDomain.moved(
+                        www.with("domainKey", "payroll").toResource(),
+                        before,
+                        DomainMove.newBuilder().setSignature(ByteString.copyFromUtf8("x")).build());
+
+        UUID id = waits(() -> ada.putResource(ResourceView.of(moved, www.version())));
+
+        assertThat(sam.approvals().waiting().getFirst().toString())
+                .contains("Moved to another dedup domain: www")
+                .doesNotContain("lose keys");
+        approve(sam, id);
+        assertThat(scene.view("client", "www").info()).containsEntry("domainKey", "payroll");
     }
 
     @Test

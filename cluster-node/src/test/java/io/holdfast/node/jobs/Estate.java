@@ -210,7 +210,8 @@ public final class Estate implements GroupRestorer.Site {
         final Set<SettingsPiece> seen = ConcurrentHashMap.newKeySet();
 
         Pair pair = PAIRS.get(houses.size() % PAIRS.size());
-        private final SettingsDevice device = new SettingsDevice(anyKeys, this, this, () -> now);
+        private final SettingsDevice device =
+                new SettingsDevice(() -> anyKeys, this, this, () -> now);
         private volatile Optional<SettingsDevice.Obeyed> last = Optional.empty();
 
         private House(UUID id, String name, Endpoint address, String tag) {

@@ -224,7 +224,7 @@ class RecordFileTest {
     }
 
     @Test
-    void whatSealsAClientsDataStays() throws ConfigException {
+    void aFileMovesAClientOnlyToADomainThatItNames() throws ConfigException {
         apply(plan(COMPANY, false));
         record.add(
                 ResourceView.of(
@@ -238,14 +238,18 @@ class RecordFileTest {
                                 Optional.empty(),
                                 Map.of()),
                         1));
-        assertThatThrownBy(() ->
-                        plan(
-                                COMPANY.replace(
-                                        "    owner: finance",
-                                        "    owner: finance\n    domainKey: other-key"),
-                                false))
-                .hasMessageContaining("domainKey")
-                .hasMessageContaining("as when it was added");
+        String moved =
+                COMPANY.replace(
+                        "    owner: finance", "    owner: finance\n    domainKey: other-key");
+        RecordPlan plan = plan(moved, false);
+        assertThat(plan.changes().getFirst().fields())
+                .containsExactly(new RecordPlan.Difference("domainKey", "", "other-key"));
+        apply(plan);
+        assertThat(printed()).contains("domainKey: other-key");
+
+        assertThatThrownBy(() -> plan(COMPANY, false))
+                .hasMessageContaining("'other-key', which it has; or 'main-key', to move it there");
+        assertThat(plan(moved.replace("other-key", "main-key"), false).changes()).hasSize(1);
     }
 
     @Test

@@ -26,6 +26,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Supplier;
 
 /**
  * What a device does on {@code READ:SETTINGS} and {@code WRITE:SETTINGS}, once it knows that a node asks. For one
@@ -53,7 +54,7 @@ public final class SettingsDevice {
     /** How far the operator's clock may be ahead. A wrong one would else bar all later orders. */
     private static final Duration AHEAD = Duration.ofDays(1);
 
-    private final ClientKeys keys;
+    private final Supplier<ClientKeys> keys;
     private final Trust trust;
     private final Memory memory;
     private final InstantSource clock;
@@ -90,7 +91,8 @@ public final class SettingsDevice {
     public record Obeyed(UUID job, Instant end, boolean changed) {}
 
     /** A device with the keys of its client. */
-    public SettingsDevice(ClientKeys keys, Trust trust, Memory memory, InstantSource clock) {
+    public SettingsDevice(
+            Supplier<ClientKeys> keys, Trust trust, Memory memory, InstantSource clock) {
         this.keys = keys;
         this.trust = trust;
         this.memory = memory;
@@ -111,12 +113,15 @@ public final class SettingsDevice {
             CatalogRecord ordered =
                     Wire.record(Wire.uuid(request.getPiece(), "piece id"), request.getFields());
             // Else a node could have the device seal a header in the name of a reference device.
-            if (!ordered.client().equals(keys.client())) {
+            if (!ordered.client().equals(keys.get().client())) {
                 throw new IOException(
-                        "This device is client " + keys.client() + ", not " + ordered.client());
+                        "This device is client "
+                                + keys.get().client()
+                                + ", not "
+                                + ordered.client());
             }
             UUID job = Wire.uuid(request.getJob(), "job id");
-            reply.setPiece(SettingsPieces.seal(tag, adapter.read(), ordered, job, keys));
+            reply.setPiece(SettingsPieces.seal(tag, adapter.read(), ordered, job, keys.get()));
         }
         return reply.build();
     }
@@ -130,7 +135,7 @@ public final class SettingsDevice {
                     apply(
                             request,
                             adapter,
-                            SettingsPieces.open(request.getPiece(), own -> own.open(keys)));
+                            SettingsPieces.open(request.getPiece(), own -> own.open(keys.get())));
             case GRANT -> granted(request, adapter);
             case GROUP -> ordered(request, adapter);
         };

@@ -38,6 +38,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 
 /**
  * The Settings service of an agent that stands beside a device. The file {@code settings.json} in the agent's data
@@ -58,7 +59,7 @@ public final class SettingsService extends SettingsGrpc.SettingsImplBase {
     /** @param dataDir the agent's own folder */
     public SettingsService(
             TlsMaterial tls,
-            ClientKeys keys,
+            Supplier<ClientKeys> keys,
             ContextCheck check,
             Path dataDir,
             InstantSource clock) {
@@ -67,7 +68,7 @@ public final class SettingsService extends SettingsGrpc.SettingsImplBase {
         this.device =
                 new SettingsDevice(
                         keys,
-                        new Certified(keys.client(), tls),
+                        new Certified(keys.get().client(), tls),
                         new Note(dataDir.resolve("settings-order")),
                         clock);
     }

@@ -303,6 +303,10 @@ public final class StreamBackup {
                 PieceReader piece =
                         PieceReader.open(storage, header -> header.open(backup.keys()), id);
                 earlier.add(piece);
+                if (!piece.header().domain().equals(backup.keys().domain())) {
+                    continue; // building on it would keep the client in the dedup domain that it
+                    // has left
+                }
                 String root = piece.header().record().dataPiece();
                 if (root.equals(source) || root.equals("/")) {
                     Optional<Stored> found =

@@ -96,4 +96,18 @@ public record Signed(ByteString signature, List<ByteString> chain) {
             throw new CertificateException(signer + " has signed it, who is no operator");
         }
     }
+
+    /** As {@link #verify}, where only an administrator may sign. */
+    void requireAdministrator(String purpose, ByteString bytes, TlsMaterial judge)
+            throws GeneralSecurityException {
+        PeerIdentity signer = verify(purpose, bytes, judge);
+        X509Certificate certificate =
+                (X509Certificate)
+                        CertificateFactory.getInstance("X.509")
+                                .generateCertificate(chain.getFirst().newInput());
+        if (!signer.role().equals(PeerIdentity.OPERATOR)
+                || !CertifiedRights.of(certificate).may(Permission.ADMINISTER)) {
+            throw new CertificateException(signer + " has signed it, who is no administrator");
+        }
+    }
 }

@@ -97,7 +97,7 @@ class SettingsDeviceTest {
         /** A new one each time, as after a restart. */
         SettingsDevice device() {
             return new SettingsDevice(
-                    keys,
+                    () -> keys,
                     new SettingsService.Certified(id, tls),
                     new SettingsService.Note(temp.resolve(id.toString())),
                     () -> now);

@@ -10,7 +10,10 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.AgentKeyring;
+import io.holdfast.agent.AgentKeys;
 import io.holdfast.agent.CertificateService;
+import io.holdfast.agent.TestKeys;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.pki.Credentials;
 import io.holdfast.agent.proto.v1.CertificatesGrpc;
@@ -44,6 +47,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -161,10 +165,14 @@ class CertificateLifeTest {
         TlsMaterial agent = TlsMaterial.load(folder.resolve("id"));
         TlsMaterial node = pki.member("node", "l1");
         RevocationList known = list("known", agent);
+        AgentKeys.save(TestKeys.of(UUID.randomUUID()), folder.resolve("id"));
+        AgentKeyring keys = new AgentKeyring(folder.resolve("id"));
         GrpcServerHost host =
                 GrpcServerHost.builder(agent)
                         .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(new CertificateService(agent, known), CertificateService.ROLES)
+                        .service(
+                                new CertificateService(agent, known, keys),
+                                CertificateService.ROLES)
                         .start();
         open.add(host);
         ManagedChannel channel =
