@@ -58,20 +58,15 @@ public interface ChunkStore extends AutoCloseable {
      */
     ClientView.Frames frames(UUID session);
 
-    /** As {@link #frames}, for a client, who is not to time where frames stand. Manifests may be read from copies, which say nothing of damage in the log. */
-    default ClientView.Frames clientFrames(UUID session) {
-        return frames(session);
-    }
-
     /**
-     * As {@link #clientFrames}; and where the store knows another one with the same frames, what turns out to be
+     * As {@link #frames}; and where the store knows another one with the same frames, what turns out to be
      * damaged here is put back from there, and the session goes on. Not for a rehearsal: on the day that it
      * plays, there is no other one.
      *
-     * @param payer at whose cost frames are kept that the store did not have
+     * @param budget pays for fetched frames that the store did not have
      */
-    default ClientView.Frames mendedFrames(UUID session, Payer payer) {
-        return clientFrames(session);
+    default ClientView.Frames mendedFrames(UUID session, Mender.Budget budget) {
+        return frames(session);
     }
 
     /** Begins a session, which may read for long without asking for a pin; {@link #release} ends it. */
@@ -91,10 +86,7 @@ public interface ChunkStore extends AutoCloseable {
     /** True when the store holds this id durably; pins nothing. */
     boolean holds(ChunkId id) throws IOException;
 
-    /**
-     * The same of a PIECE frame. A store on a disk answers from its index: a thief names a guess at another's chunk as his piece,
-     * and must not learn from the time of a read that it is there.
-     */
+    /** As {@link #holds}, and only for a PIECE frame. */
     default boolean holdsPiece(ChunkId id) throws IOException {
         return pieces().stream().anyMatch(piece -> piece.id().equals(id)) && holds(id);
     }
@@ -108,17 +100,6 @@ public interface ChunkStore extends AutoCloseable {
      * as {@link Tailed#damage()}.
      */
     List<Tailed> tail(LogPosition from, int maxFrames) throws IOException;
-
-    /**
-     * The bytes of frames that clients have sent and the store held, since it was opened: those that would be durable, and stand
-     * before the first frame after a position, had they been new. The line to the other site gets {@link Filler} for them.
-     */
-    default long repeatedBytes(LogPosition upTo) {
-        return 0;
-    }
-
-    /** Takes {@link Filler}: about as much work as {@link #append} and the next {@link #sync} have with a new frame, and nothing stays. It counts as one of the {@link #repeatedBytes}: so a shipper asks back, as it offers a new frame back, and has too little for filler. */
-    default void passOver(byte[] frame, int offset, int length) {}
 
     /** One entry of {@link #tail}: headers only; read the bytes with {@link #read}. */
     record Tailed(
@@ -170,11 +151,6 @@ public interface ChunkStore extends AutoCloseable {
     /** What the store holds now. */
     Usage usage();
 
-    /** Whether its chunks leave the disk for a bucket. Manifests stay. */
-    default boolean hasBucket() {
-        return false;
-    }
-
     /**
      * Frames and bytes held, and what there is room for.
      *
@@ -198,6 +174,11 @@ public interface ChunkStore extends AutoCloseable {
          */
         public long reservedBytes() {
             return Math.min(diskBytes / 20, MOST_RESERVED);
+        }
+
+        /** Bytes that clients may add. */
+        public long clientBytes() {
+            return Math.max(0, freeBytes - reservedBytes());
         }
 
         /** Bytes that the other site's storage, and the repair of damage, may add: half of the reserve is the node's own. */

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,19 +18,15 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that one session of a client may learn of a store: the frames that it sent, and what some pieces
- * of the client reach. Whatever else the store holds is answered as if it were not there, so that nobody
- * can ask whether somebody has a file. What only others have is sent once more, and stored once.
+ * The frames of a store that one session of a client may name: those that it sent, and those below the client's own
+ * pieces. Any other frame is answered as missing, so a client can neither read nor commit another client's data by its id.
+ * What only others have is sent once more, and stored once.
  *
- * <p>A frame counts as sent from its {@linkplain #acknowledge acknowledgement} on, new or not: one that somebody had is
- * durable sooner. So all that a view knows is durable, and no question has to wait for the disk to take a frame.
- *
- * <p>Nor does the time of a question, a commit or a proof tell whether others have what it lacks: see {@link Looks}.
- * They wait within the monitor, as a read that waits for that would time them.
+ * <p>A frame counts as sent from its {@linkplain #acknowledge acknowledgement} on. So all that a view knows is durable, and
+ * no lookup has to wait for an fsync.
  *
  * <p>The pieces are walked when the first question needs it: every NODE below them is read once. Memory is
  * a few {@link FrameSet}s of the frames that it knows. A reader need not wait for that: it may read a piece, and then what
@@ -55,19 +50,11 @@ public final class ClientView {
         /** A whole frame. */
         byte[] read(ChunkId id) throws IOException;
 
-        /**
-         * As {@link #number}, but pins nothing. What a view asks before it knows whose a frame is: the time that
-         * a pin takes would tell somebody else's client that the frame is there.
-         */
+        /** As {@link #number}, but pins nothing. */
         int find(ChunkId id);
 
         /** As {@link #find}, also while the frame is damaged here: it keeps its number when it is put back. */
         int place(ChunkId id);
-
-        /** False only for an id that is no NODE here. Neither the answer nor its time depends on the chunks that the store has. */
-        default boolean mayBeNode(ChunkId id) {
-            return true;
-        }
 
         @Override
         default List<ChunkId> children(ChunkId node) throws IOException {
@@ -77,24 +64,13 @@ public final class ClientView {
         /** Says that these will be read next: a store that has to fetch them does so with one question. */
         default void ahead(List<ChunkId> ids) {}
 
-        /** How many tables of an index a look asks. Each takes its time. */
-        default int tables() {
-            return 1;
-        }
-
-        /** Takes a secret time, which hides one read of the index from the disk. Called before each answer to a client. */
-        default void blur() {}
-
         /** Changes whenever a frame was found damaged or was removed. */
         long generation();
 
-        /** How many frames the store has pinned for this session alone. */
-        default int pins() {
+        /** About how much memory the store takes for the pins of this session. */
+        default long pinBytes() {
             return 0;
         }
-
-        /** More than any frame's number. Changes seldom, so that it does not tell which frames were new. */
-        int numbers();
     }
 
     /** Lends what another store lends; whoever changes something overrides it. */
@@ -127,28 +103,13 @@ public final class ClientView {
         }
 
         @Override
-        public int pins() {
-            return lent.pins();
-        }
-
-        @Override
-        public int numbers() {
-            return lent.numbers();
+        public long pinBytes() {
+            return lent.pinBytes();
         }
 
         @Override
         public void ahead(List<ChunkId> ids) {
             lent.ahead(ids);
-        }
-
-        @Override
-        public int tables() {
-            return lent.tables();
-        }
-
-        @Override
-        public void blur() {
-            lent.blur();
         }
 
         @Override
@@ -159,11 +120,6 @@ public final class ClientView {
         @Override
         public int place(ChunkId id) {
             return lent.place(id);
-        }
-
-        @Override
-        public boolean mayBeNode(ChunkId id) {
-            return lent.mayBeNode(id);
         }
 
         @Override
@@ -217,7 +173,6 @@ public final class ClientView {
     private final FrameSet sent = new FrameSet();
     private final FrameSet below = new FrameSet();
     private final FrameSet readable = new FrameSet();
-    private final RecentIds namedByReads = new RecentIds();
     private final GoneFrames gone = new GoneFrames();
     private final FrameSet complete = new FrameSet();
     private long provenAt;
@@ -225,7 +180,6 @@ public final class ClientView {
     private long generation;
     private final boolean pooled;
     private final InPool pool;
-    private final Pace pace;
     private @Nullable NamedElsewhere elsewhere;
 
     /**
@@ -245,11 +199,6 @@ public final class ClientView {
      *     is asked for: each backup would else keep here what this member has handed over
      */
     public ClientView(Frames frames, List<ChunkId> pieces, Optional<InPool> pool) {
-        this(frames, pieces, pool, Pace.HIDDEN);
-    }
-
-    ClientView(Frames frames, List<ChunkId> pieces, Optional<InPool> pool, Pace pace) {
-        this.pace = pace;
         this.pooled = pool.isPresent();
         this.pool = pool.orElse(new InPool(_ -> true, _ -> true, new ReentrantLock()));
         this.frames = frames;
@@ -258,13 +207,10 @@ public final class ClientView {
         pieces.forEach(this::add);
     }
 
-    /** Each once: a node that names a guess thousands of times would add up how long a look for it takes. */
     private static List<ChunkId> childrenOf(byte[] frame) throws StoreException.Corrupt {
-        List<ChunkId> all = Frame.parse(frame, 0, frame.length).children();
-        Waiting.before(all.size());
-        Set<ChunkId> distinct = LinkedHashSet.newLinkedHashSet(all.size());
-        distinct.addAll(all);
-        return distinct.size() == all.size() ? all : List.copyOf(distinct);
+        List<ChunkId> children = Frame.parse(frame, 0, frame.length).children();
+        Waiting.before(children.size());
+        return children;
     }
 
     private void add(ChunkId piece) {
@@ -283,12 +229,13 @@ public final class ClientView {
      */
     public synchronized BitSet add(UUID client, List<ChunkId> named) throws IOException {
         BitSet added = new BitSet(named.size());
-        try (Looks looks = new Looks(frames, n -> frames.kind(n) == FrameKind.PIECE, pace)) {
-            for (int i = 0; i < named.size(); i++) {
-                if (looks.needed(named.get(i)) >= 0 && isOf(client, named.get(i))) {
-                    add(named.get(i));
-                    added.set(i);
-                }
+        for (int i = 0; i < named.size(); i++) {
+            int number = frames.find(named.get(i));
+            if (number >= 0
+                    && frames.kind(number) == FrameKind.PIECE
+                    && isOf(client, named.get(i))) {
+                add(named.get(i));
+                added.set(i);
             }
         }
         return added;
@@ -305,47 +252,21 @@ public final class ClientView {
         }
     }
 
-    /**
-     * The most memory that it takes, with its pins at the store: at least as much as what it knows, and more for frames that
-     * were never acknowledged. Depends on how many frames these are, and not on who had them first. Waits for no walk.
-     */
+    /** About how much heap the view takes, with its pins at the store. Does not wait for a walk. */
     public long bytes() {
-        int numbers = frames.numbers();
-        long known =
-                Stream.of(sent, below, readable)
-                        .mapToLong(set -> FrameSet.mostBytes(set.size(), numbers))
-                        .sum();
-        return known
-                + Math.max(known, FrameSet.mostBytes(frames.pins(), numbers))
-                + FrameSet.mostBytes(complete.size(), numbers)
-                + namedByReads.bytes()
-                + gone.bytes();
+        long known = sent.bytes() + below.bytes() + readable.bytes();
+        return known + Math.max(known, frames.pinBytes()) + complete.bytes() + gone.bytes();
     }
 
     /** Which of these the view lacks; bit i stands for {@code ids.get(i)}. */
     public synchronized BitSet missing(List<ChunkId> ids) throws IOException {
         walk();
         BitSet missing = new BitSet(ids.size());
-        Map<ChunkId, Boolean> held = new HashMap<>();
-        try (Looks looks = new Looks(frames, this::knows, pace)) {
-            for (int i = 0; i < ids.size(); i++) {
-                missing.set(i, !held.computeIfAbsent(ids.get(i), looks::pinned));
-            }
+        MissingFrames lookups = new MissingFrames(frames, this::knows);
+        for (int i = 0; i < ids.size(); i++) {
+            missing.set(i, lookups.require(ids.get(i)) < 0);
         }
         return missing;
-    }
-
-    /** Number of a frame that the view knows, pinned; -1 for any other, whether the store holds it or not. */
-    private int known(ChunkId id, Looks looks) {
-        if (looks.needed(id) < 0) {
-            return -1;
-        }
-        int number = frames.number(id);
-        if (!knows(number)) {
-            looks.lost(id);
-            return -1;
-        }
-        return number;
     }
 
     private boolean knows(int number) {
@@ -392,22 +313,15 @@ public final class ClientView {
     public synchronized ShareProof.Answer prove(ChunkId root, ShareProof.Question question)
             throws IOException {
         walk();
-        try (Looks looks = new Looks(frames, this::knows, pace)) {
-            return ShareProof.walk(root, frames, looks, question);
-        }
+        return ShareProof.walk(root, frames, new MissingFrames(frames, this::knows), question);
     }
 
     private List<ChunkId> lacking(ChunkId root) throws IOException {
         walk();
-        try (Looks looks = new Looks(frames, this::knows, pace)) {
-            return lacking(root, looks);
-        }
-    }
-
-    private List<ChunkId> lacking(ChunkId root, Looks looks) throws IOException {
+        MissingFrames missing = new MissingFrames(frames, this::knows);
         // What the pieces reach was seen to be there; if something is not any more, look again.
         boolean proven = !pooled && whole && generation == frames.generation();
-        int top = known(root, looks);
+        int top = missing.require(root);
         if (top < 0) {
             return List.of(root);
         }
@@ -416,17 +330,16 @@ public final class ClientView {
                     "Root " + root + " of a piece is a " + frames.kind(top) + ", not a NODE");
         }
         FrameSet seen = new FrameSet();
-        RecentIds recent = new RecentIds();
         Waiting waiting = new Waiting();
         waiting.add(top);
         seen.add(top);
-        while (!waiting.isEmpty() && !looks.isFull()) {
+        while (!waiting.isEmpty() && !missing.isFull()) {
             int node = waiting.next();
             if (proven && below.contains(node) || isComplete(node)) {
                 continue;
             }
-            for (ChunkId child : recent.addAll(frames.children(frames.id(node)))) {
-                int number = known(child, looks);
+            for (ChunkId child : frames.children(frames.id(node))) {
+                int number = missing.require(child);
                 if (number < 0) {
                     continue;
                 }
@@ -439,11 +352,11 @@ public final class ClientView {
                 }
             }
         }
-        List<ChunkId> missing = looks.missing();
-        if (missing.isEmpty() && provenAt == frames.generation()) {
+        List<ChunkId> lacking = missing.list();
+        if (lacking.isEmpty() && provenAt == frames.generation()) {
             complete.addAll(seen);
         }
-        return missing;
+        return lacking;
     }
 
     /** Whether an earlier commit of this session has proven all below a node, and nothing was lost since. */
@@ -464,13 +377,13 @@ public final class ClientView {
         Map<Boolean, List<ChunkId>> stoodIn =
                 unwalked.stream().collect(Collectors.partitioningBy(pool.standIn().pieces()));
         unwalked.clear();
-        try (Looks looks = new Looks(frames, _ -> true, pace)) {
+        try {
             // First, as each node is walked once. And pinned: else they might stay just where
             // somebody else needs them.
             walk(
                     stoodIn.getOrDefault(true, List.of()),
-                    id -> pool.standIn().chunks().test(id) ? frames.number(id) : node(id, looks));
-            walk(stoodIn.getOrDefault(false, List.of()), id -> walkedTo(id, looks));
+                    id -> pool.standIn().chunks().test(id) ? frames.number(id) : node(id));
+            walk(stoodIn.getOrDefault(false, List.of()), this::walkedTo);
         } catch (IOException | RuntimeException e) {
             whole = false; // nodes are known whose children were never looked at
             throw e;
@@ -478,11 +391,7 @@ public final class ClientView {
     }
 
     private void walk(List<ChunkId> roots, ToIntFunction<ChunkId> numbers) throws IOException {
-        RecentIds recent = new RecentIds();
-        Reach.from(
-                held(roots, frames::number),
-                frame -> held(recent.addAll(children(frame)), numbers),
-                below);
+        Reach.from(held(roots, frames::number), frame -> held(children(frame), numbers), below);
     }
 
     private List<ChunkId> children(int frame) throws IOException {
@@ -506,19 +415,20 @@ public final class ClientView {
         return held;
     }
 
-    private int walkedTo(ChunkId id, Looks looks) {
+    private int walkedTo(ChunkId id) {
         if (!pooled) {
             return frames.number(id);
         }
         if (!pool.chunks().test(id)) {
-            return node(id, looks);
+            return node(id);
         }
         int found = frames.find(id);
         return found < 0 || frames.kind(found) == FrameKind.DATA ? found : frames.number(id);
     }
 
-    private int node(ChunkId id, Looks looks) {
-        return looks.ifNode(id) < 0 ? -1 : frames.number(id);
+    private int node(ChunkId id) {
+        int number = frames.find(id);
+        return number >= 0 && frames.kind(number) == FrameKind.NODE ? frames.number(id) : -1;
     }
 
     /**
@@ -532,12 +442,7 @@ public final class ClientView {
         return read(id, true);
     }
 
-    /**
-     * As {@link #read}, for who needs no content: DATA counts as missing. A client can seal a guess at another one's file,
-     * and send it. If the store had it before, it lies in an older pack or in a bucket, and reading it back would tell so.
-     * No other client can seal one's NODE or PIECE. Nothing is fetched that the store has not had: it may be DATA, and to be
-     * refused later, or in other words, would tell the same.
-     */
+    /** As {@link #read}, for a backup or a ticket for names only: DATA counts as missing. */
     public byte[] readManifest(ChunkId id) throws IOException {
         return read(id, false);
     }
@@ -589,7 +494,7 @@ public final class ClientView {
             throws IOException {
         boolean news = !pooled || !isWalked(place);
         if (news) {
-            namedByReads.addAll(children).forEach(child -> mayRead(child, content));
+            children.forEach(child -> mayRead(child, content));
         }
         return news;
     }
@@ -636,7 +541,7 @@ public final class ClientView {
         frames.ahead(lacking);
     }
 
-    /** Asks first whether it is the client's: nothing may be done for a guess only because nobody has it. */
+    /** Whether the client may read a frame, and this store lacks it. */
     private boolean isToFetch(ChunkId id) throws IOException {
         return inTurn(() -> !pieces.contains(id) && isReached(id, frames.place(id), true))
                 && frames.find(id) < 0;
@@ -649,8 +554,6 @@ public final class ClientView {
             readable.add(place);
         } else if (content) {
             gone.add(child);
-        } else {
-            namedByReads.forget(child); // it may have come when another node names it
         }
     }
 }

@@ -48,7 +48,6 @@ public final class Frame {
 
     private static final int MAGIC = 0x48464652;
     private static final int VERSION = 2;
-    private static final int KIND_AT = 5;
     private static final int FIXED_BYTES = 32;
 
     /** Most bytes of a whole frame. */
@@ -66,11 +65,6 @@ public final class Frame {
         MessageDigest sha256 = sha256();
         sha256.update(bytes, offset, length);
         return ChunkId.of(sha256.digest());
-    }
-
-    /** The {@link FrameKind#room} of the frame that fills an array, and that was checked. */
-    public static int room(byte[] frame) throws StoreException.Corrupt {
-        return kind(frame[KIND_AT] & 0xff).room(frame.length);
     }
 
     static MessageDigest sha256() {

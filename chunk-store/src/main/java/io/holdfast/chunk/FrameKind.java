@@ -15,11 +15,6 @@ public enum FrameKind {
         this.code = code;
     }
 
-    /** The room that a frame of this kind and length takes in a store, which keeps a copy of all but DATA for clients to read. */
-    public int room(int frameBytes) {
-        return this == DATA ? frameBytes : 2 * frameBytes;
-    }
-
     /** The number in the header. */
     public int code() {
         return code;

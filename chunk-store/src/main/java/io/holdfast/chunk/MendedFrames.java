@@ -10,13 +10,13 @@ import java.util.Optional;
  */
 public final class MendedFrames extends ClientView.LentOn {
     private final Mender mender;
-    private final Payer payer;
+    private final Mender.Budget budget;
 
-    /** Lends what {@code lent} does; frames that were not here are kept as far as {@code payer} has room. */
-    public MendedFrames(ClientView.Frames lent, Mender mender, Payer payer) {
+    /** Lends what {@code lent} does; frames that were not here are kept as far as {@code budget} has room. */
+    public MendedFrames(ClientView.Frames lent, Mender mender, Mender.Budget budget) {
         super(lent);
         this.mender = mender;
-        this.payer = payer;
+        this.budget = budget;
     }
 
     @Override
@@ -31,7 +31,7 @@ public final class MendedFrames extends ClientView.LentOn {
     @Override
     public void ahead(List<ChunkId> ids) {
         try {
-            var _ = mender.mend(ids, payer);
+            var _ = mender.mend(ids, budget);
         } catch (IOException e) {
             // Each is asked for again when it is read.
         }
@@ -39,7 +39,7 @@ public final class MendedFrames extends ClientView.LentOn {
 
     private Optional<byte[]> other(ChunkId id, StoreException damage) {
         try {
-            return mender.fetch(id, payer);
+            return mender.fetch(id, budget);
         } catch (IOException e) {
             damage.addSuppressed(e);
             return Optional.empty();

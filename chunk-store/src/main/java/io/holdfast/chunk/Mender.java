@@ -15,7 +15,7 @@ import java.util.function.Function;
  * frame's id is the hash of its sealed bytes, so whoever sends it cannot lie.
  *
  * <p>One rule bounds what it adds. A frame that is damaged here is put back also where clients have no room, while the node keeps
- * its own ({@link ChunkStore.Usage#roomBytes}). Any other is fetched at a client's cost ({@link Payer}): the other site may have
+ * its own ({@link ChunkStore.Usage#roomBytes}). Any other is fetched at a client's cost ({@link Budget}): the other site may have
  * more of it than this disk takes.
  *
  * <p>Thread-safe. Cost: one question to the other store for up to {@value #BATCH} frames.
@@ -41,6 +41,20 @@ public final class Mender {
         }
     }
 
+    /** The space that one client may take of a store. */
+    public interface Budget {
+        /** Takes space for so many frames and their bytes; false when there is none. With 0 and 0, whether any is left. */
+        boolean tryStore(int frames, long bytes);
+
+        /** Where no client is known: all but the node's reserve. */
+        static Budget unlimited(ChunkStore store) {
+            return (frames, bytes) -> {
+                ChunkStore.Usage usage = store.usage();
+                return usage.clientBytes() > bytes && usage.freeFrames() >= frames;
+            };
+        }
+    }
+
     /** Takes one frame. */
     public interface Sink {
         /** @param frame whole; not kept by the giver */
@@ -49,7 +63,7 @@ public final class Mender {
 
     private final ChunkStore store;
     private final Other other;
-    private final Function<PieceHeader, Payer> payers;
+    private final Function<PieceHeader, Budget> budgets;
 
     /** Only to look frames up, which pins none. */
     private final ClientView.Frames frames;
@@ -58,18 +72,18 @@ public final class Mender {
 
     /** One that does not tell clients apart. */
     public Mender(ChunkStore store, Other other) {
-        this(store, other, _ -> Payer.ANYBODY);
+        this(store, other, _ -> Budget.unlimited(store));
     }
 
     /**
      * Mends {@code store}, which stays the caller's.
      *
-     * @param payers at whose cost a piece is completed
+     * @param budgets at whose cost a piece is completed
      */
-    public Mender(ChunkStore store, Other other, Function<PieceHeader, Payer> payers) {
+    public Mender(ChunkStore store, Other other, Function<PieceHeader, Budget> budgets) {
         this.store = store;
         this.other = other;
-        this.payers = payers;
+        this.budgets = budgets;
         this.frames = store.frames(UUID.randomUUID());
     }
 
@@ -86,27 +100,27 @@ public final class Mender {
      * @throws IOException when one of the stores fails; what was put back stays
      */
     public List<ChunkId> mend(List<ChunkId> ids) throws IOException {
-        return mend(ids, Payer.ANYBODY);
+        return mend(ids, Budget.unlimited(store));
     }
 
     /** The same, at somebody's cost. */
-    public List<ChunkId> mend(List<ChunkId> ids, Payer payer) throws IOException {
+    public List<ChunkId> mend(List<ChunkId> ids, Budget budget) throws IOException {
         UUID session = UUID.randomUUID();
         store.begin(session);
         try {
-            return mend(session, ids, payer);
+            return mend(session, ids, budget);
         } finally {
             store.release(session);
         }
     }
 
-    private List<ChunkId> mend(UUID session, List<ChunkId> ids, Payer payer) throws IOException {
+    private List<ChunkId> mend(UUID session, List<ChunkId> ids, Budget budget) throws IOException {
         List<ChunkId> left = new ArrayList<>();
         for (int from = 0; from < ids.size(); from += BATCH) {
             Set<ChunkId> batch =
                     new HashSet<>(ids.subList(from, Math.min(from + BATCH, ids.size())));
             List<ChunkId> pieces = new ArrayList<>();
-            requireRoom(ids.get(from), payer);
+            takeRoom(ids.get(from), budget, 0, 0);
             try {
                 other.read(
                         List.copyOf(batch),
@@ -115,7 +129,7 @@ public final class Mender {
                             if (batch.contains(id) && isPiece(frame) && !comesAlone(id)) {
                                 pieces.add(id);
                             } else if (batch.remove(id)) {
-                                putBack(session, id, frame, payer);
+                                putBack(session, id, frame, budget);
                             }
                         });
             } finally {
@@ -143,22 +157,20 @@ public final class Mender {
         return frames.place(id) >= 0;
     }
 
-    private void requireRoom(ChunkId id, Payer payer) throws StoreException.Full {
+    private void takeRoom(ChunkId id, Budget budget, int frames, int bytes)
+            throws StoreException.Full {
         if (wasHere(id)) {
             if (store.usage().roomBytes() == 0) {
                 throw new StoreException.Full("its disk has only what the node itself needs");
             }
-        } else if (!payer.hasRoom(store.usage())) {
+        } else if (!budget.tryStore(frames, bytes)) {
             throw new StoreException.Full(
                     "the rest of its disk and index is kept for other clients");
         }
     }
 
-    private void putBack(UUID session, ChunkId id, byte[] frame, Payer payer) throws IOException {
-        requireRoom(id, payer);
-        if (!wasHere(id)) {
-            payer.sent(1, Frame.room(frame));
-        }
+    private void putBack(UUID session, ChunkId id, byte[] frame, Budget budget) throws IOException {
+        takeRoom(id, budget, 1, frame.length);
         if (isPiece(frame)) {
             store.frames(session).appendPiece(frame);
             mended.incrementAndGet();
@@ -174,7 +186,7 @@ public final class Mender {
      * @return empty when the other store has it not whole, either
      * @throws IOException when that one does not answer
      */
-    public Optional<byte[]> fetch(ChunkId id, Payer payer) throws IOException {
+    public Optional<byte[]> fetch(ChunkId id, Budget budget) throws IOException {
         byte[] frame = read(id);
         if (frame.length == 0) {
             return Optional.empty();
@@ -183,7 +195,7 @@ public final class Mender {
             UUID session = UUID.randomUUID();
             store.begin(session);
             try {
-                putBack(session, id, frame, payer);
+                putBack(session, id, frame, budget);
                 store.sync();
             } catch (StoreException.Full | StoreException.Failed e) {
                 // Who waits has it; the scrub puts it back later.
@@ -223,7 +235,7 @@ public final class Mender {
             }
             PieceHeader parsed = PieceHeader.parse(header);
             try {
-                return complete(session, piece, header, payers.apply(parsed));
+                return complete(session, piece, header, budgets.apply(parsed));
             } catch (StoreException.Full e) {
                 throw new StoreException.Full(
                         "has no room to put back piece %s of client %s: %s"
@@ -237,21 +249,21 @@ public final class Mender {
         }
     }
 
-    private List<ChunkId> complete(UUID session, ChunkId piece, byte[] header, Payer payer)
+    private List<ChunkId> complete(UUID session, ChunkId piece, byte[] header, Budget budget)
             throws IOException {
         boolean had = store.holds(piece);
         if (!had) {
-            requireRoom(piece, payer);
+            takeRoom(piece, budget, 0, 0);
         }
         List<ChunkId> missing = lacking(session, header);
         HeldWalk walk = new HeldWalk(store.frames(session));
         while (!missing.isEmpty()) {
-            List<ChunkId> left = mend(session, missing, payer);
+            List<ChunkId> left = mend(session, missing, budget);
             if (left.size() == missing.size()) {
                 return left;
             }
             missing.forEach(walk::add);
-            mendBelow(session, walk, payer);
+            mendBelow(session, walk, budget);
             missing = lacking(session, header);
         }
         if (!had) {
@@ -261,16 +273,16 @@ public final class Mender {
     }
 
     /** Goes on below what was put back. A proof for each level would cost the square of a manifest's depth. */
-    private void mendBelow(UUID session, HeldWalk walk, Payer payer) throws IOException {
+    private void mendBelow(UUID session, HeldWalk walk, Budget budget) throws IOException {
         Set<ChunkId> lacking = new HashSet<>();
         int levels = 0;
         while (walk.hasNext()) {
             var _ = walk.next(lacking::add);
             if (!walk.hasNext() && ++levels == MOST_LEVELS) {
-                mendAllNodes(session, payer);
+                mendAllNodes(session, budget);
             }
             if (lacking.size() >= BATCH || !walk.hasNext()) {
-                var _ = mend(session, List.copyOf(lacking), payer);
+                var _ = mend(session, List.copyOf(lacking), budget);
                 lacking.forEach(walk::add);
                 lacking.clear();
             }
@@ -281,7 +293,7 @@ public final class Mender {
      * Fetches each NODE that only the other store has, at the cost of its inventory: a stolen client's manifest may have a
      * million levels, and everybody's pieces wait behind it. What no piece needs is collected again.
      */
-    private void mendAllNodes(UUID session, Payer payer) throws IOException {
+    private void mendAllNodes(UUID session, Budget budget) throws IOException {
         List<ChunkStore.Tailed> page = other.tail(LogPosition.START);
         while (!page.isEmpty()) {
             List<ChunkId> nodes = new ArrayList<>();
@@ -290,7 +302,7 @@ public final class Mender {
                     nodes.add(frame.id());
                 }
             }
-            var _ = mend(session, nodes, payer);
+            var _ = mend(session, nodes, budget);
             page = other.tail(page.getLast().after());
         }
     }

@@ -47,7 +47,7 @@ public interface Pooling {
     }
 
     /**
-     * All else may be here, or be here by now, only because somebody else has sent the same chunks.
+     * What a backup may build on at this member. Of other pieces the member may lack its share, or sweep it.
      *
      * @param pieces the PIECE frames that it may build on
      * @param chunks those below them of which it may learn that they are here

@@ -53,15 +53,7 @@ public final class ReadOnlyView implements ChunkStore {
 
     @Override
     public ClientView.Frames frames(UUID other) {
-        return withoutWrites(store.frames(session));
-    }
-
-    @Override
-    public ClientView.Frames clientFrames(UUID other) {
-        return withoutWrites(store.clientFrames(session));
-    }
-
-    private ClientView.Frames withoutWrites(ClientView.Frames lent) {
+        ClientView.Frames lent = store.frames(session);
         return new ClientView.LentOn(lent) {
             @Override
             public int append(byte[] frame, int offset, int length) throws IOException {
@@ -70,7 +62,7 @@ public final class ReadOnlyView implements ChunkStore {
 
             // All sessions of this view have their pins together.
             @Override
-            public int pins() {
+            public long pinBytes() {
                 return 0;
             }
 
@@ -158,11 +150,6 @@ public final class ReadOnlyView implements ChunkStore {
     @Override
     public Usage usage() {
         return store.usage();
-    }
-
-    @Override
-    public boolean hasBucket() {
-        return store.hasBucket();
     }
 
     /** Ends the pins; the store stays open. */

@@ -61,12 +61,13 @@ public final class ShareProof {
      */
     public static Answer walk(ChunkId root, ClientView.Frames frames, Question question)
             throws IOException {
-        return walk(root, frames, new Looks(frames, _ -> true, Pace.AT_ONCE), question);
+        return walk(root, frames, new MissingFrames(frames, _ -> true), question);
     }
 
-    static Answer walk(ChunkId root, ClientView.Frames frames, Looks looks, Question question)
+    static Answer walk(
+            ChunkId root, ClientView.Frames frames, MissingFrames missing, Question question)
             throws IOException {
-        Walk walk = new Walk(frames, looks, question);
+        Walk walk = new Walk(frames, missing, question);
         int top = walk.meet(root, question.owns().test(root));
         if (top >= 0 && frames.kind(top) != FrameKind.NODE) {
             throw new StoreException.Corrupt(
@@ -77,27 +78,26 @@ public final class ShareProof {
 
     private static final class Walk {
         private final ClientView.Frames frames;
-        private final Looks looks;
+        private final MissingFrames missing;
         private final Question question;
         private final MessageDigest sha256 = Frame.sha256();
         private final byte[] salt;
         private final List<ChunkId> told = new ArrayList<>();
         private final long[] digests = new long[BUCKETS];
         private final FrameSet seen = new FrameSet();
-        private final RecentIds recent = new RecentIds();
         private final Waiting waiting = new Waiting();
         private long nodes;
 
-        Walk(ClientView.Frames frames, Looks looks, Question question) {
+        Walk(ClientView.Frames frames, MissingFrames missing, Question question) {
             this.frames = frames;
-            this.looks = looks;
+            this.missing = missing;
             this.question = question;
             this.salt = question.salt().toString().getBytes(StandardCharsets.US_ASCII);
         }
 
         /** @return the frame's number, or -1 */
         int meet(ChunkId id, boolean owned) throws StoreException.Corrupt {
-            int number = owned ? looks.needed(id) : looks.ifNode(id);
+            int number = owned ? missing.require(id) : missing.requireIfNode(id);
             if (number < 0) {
                 return -1;
             }
@@ -105,34 +105,28 @@ public final class ShareProof {
             if (kind == FrameKind.PIECE) {
                 throw new StoreException.Corrupt("A manifest refers to PIECE " + id);
             }
-            if (frames.number(id) < 0) {
-                looks.lost(id);
-            } else if (kind == FrameKind.NODE && seen.add(number)) {
+            if (kind == FrameKind.NODE && seen.add(number)) {
                 waiting.add(number);
             }
             return number;
         }
 
         Answer all() throws IOException {
-            while (!waiting.isEmpty() && !looks.isFull()) {
+            while (!waiting.isEmpty() && !missing.isFull()) {
                 ChunkId node = frames.id(waiting.next());
                 List<ChunkId> children;
                 try {
                     children = frames.children(node);
                 } catch (StoreException.Corrupt | StoreException.Missing e) {
-                    looks.lost(node);
+                    missing.add(node);
                     continue;
                 }
                 count(node);
                 for (ChunkId child : children) {
-                    boolean owned = question.owns().test(child); // may end the walk
-                    if (recent.add(child)) {
-                        var _ = meet(child, owned);
-                    }
+                    var _ = meet(child, question.owns().test(child));
                 }
             }
-            return new Answer(
-                    looks.missing(), Arrays.stream(digests).boxed().toList(), nodes, told);
+            return new Answer(missing.list(), Arrays.stream(digests).boxed().toList(), nodes, told);
         }
 
         private void count(ChunkId node) {

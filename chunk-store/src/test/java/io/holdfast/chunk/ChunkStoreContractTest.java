@@ -8,7 +8,6 @@ import io.holdfast.chunk.gc.FrameSet;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -355,19 +354,19 @@ public abstract class ChunkStoreContractTest {
         view.acknowledge(sent);
     }
 
-    /** Else what somebody had would be there sooner than what is new; and a question that syncs would time the disk. */
+    /** A commit does not sync, so a view must know no frame that is not durable. */
     @Test
     void noAnswerOfAViewChangesBeforeAFrameIsAcknowledged() throws Exception {
         List<byte[]> others = committed(6, 1);
         byte[] piece = others.getLast();
         ChunkId root = PieceHeader.parse(piece).root();
-        List<byte[]> guesses = new ArrayList<>(others.subList(0, others.size() - 1));
-        guesses.add(Samples.pieceFrames(7, 1).getFirst());
-        List<ChunkId> ids = guesses.stream().map(Samples::id).toList();
+        List<byte[]> sent = new ArrayList<>(others.subList(0, others.size() - 1));
+        sent.add(Samples.pieceFrames(7, 1).getFirst());
+        List<ChunkId> ids = sent.stream().map(Samples::id).toList();
         ClientView view = new ClientView(store.frames(OTHER), List.of());
         FrameSet pending = new FrameSet();
-        for (byte[] guess : guesses) {
-            pending.add(view.append(guess, 0, guess.length));
+        for (byte[] frame : sent) {
+            pending.add(view.append(frame, 0, frame.length));
         }
         var question = new ShareProof.Question(_ -> true, OTHER, new BitSet());
         for (boolean synced : List.of(false, true)) {
@@ -397,38 +396,6 @@ public abstract class ChunkStoreContractTest {
         assertThat(view.missing(List.of(Samples.id(sent))).isEmpty()).isTrue();
         assertThat(view.missing(List.of(Samples.id(others.get(1)))).isEmpty()).isFalse();
         assertThat(store.inventory()).hasSize(own.size() + others.size()); // stored once
-    }
-
-    /** A look for an old frame is a little longer than one for a new frame: a manifest must not add up millions of them. */
-    @Test
-    void aGuessIsNotLookedForMoreOftenBecauseANodeRepeatsIt() throws Exception {
-        Sealer.Sealed guess = sealer.data(new byte[9], 0, 9);
-        ChunkId id = guess.reference().id();
-        List<Integer> looks = new ArrayList<>();
-        for (int times : List.of(1, Frame.MAX_CHILDREN)) {
-            AtomicInteger count = new AtomicInteger();
-            ClientView.Frames frames =
-                    new ClientView.LentOn(store.frames(OTHER)) {
-                        @Override
-                        public int number(ChunkId asked) {
-                            count.addAndGet(asked.equals(id) ? 1 : 0);
-                            return super.number(asked);
-                        }
-                    };
-            Sealer.Sealed node = sealer.node(new byte[1], Collections.nCopies(times, id));
-            ChunkId root = node.reference().id();
-            byte[] piece = Samples.piece(node.reference()).frame();
-            ClientView view = new ClientView(frames, List.of());
-            send(view, guess.frame());
-            send(view, node.frame());
-            assertThat(view.commit(piece)).isEmpty();
-            ClientView next = new ClientView(frames, List.of(Samples.id(piece)));
-            var question = new ShareProof.Question(_ -> true, OTHER, new BitSet());
-            assertThat(next.prove(root, question).missing()).isEmpty();
-            assertThat(next.readManifest(root)).isEqualTo(node.frame());
-            looks.add(count.get());
-        }
-        assertThat(looks.getLast()).isEqualTo(looks.getFirst());
     }
 
     /** A pin takes time, which would tell that somebody has the file; and it would keep it from deletion. */

@@ -21,7 +21,7 @@ public interface Alarms {
     /** What an agent has sent to be stored is no frame, or no frame that it may send so. */
     String NO_FRAME = "no-frame";
 
-    /** An agent keeps a storage at work far beyond what it backs up or restores. */
+    /** A client has used up its budget of server time at a storage. */
     String BUSY = "busy";
 
     /** A request, by REST or gRPC, that is not for whoever sends it. */

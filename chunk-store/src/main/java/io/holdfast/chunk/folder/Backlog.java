@@ -46,7 +46,7 @@ final class Backlog {
     private final Semaphore news = new Semaphore(0);
     private final InstantSource clock;
 
-    /** By pack, the blocks that its manifests and their {@link NodeCopies} take on the disk once its chunks have left; and their sum. */
+    /** By pack, the blocks that its manifests take on the disk once its chunks have left; and their sum. */
     private int[] staying = new int[0];
 
     private long stayingBlocks;
@@ -89,8 +89,7 @@ final class Backlog {
             unsent.put(map.pack, map.length);
         }
         cached.compute(map.pack, (_, _) -> map.cached ? map.here.bytes() : null);
-        int copies = (int) (map.here.bytes() / BLOCK_BYTES);
-        stays(map.pack, sent && !map.cached ? map.here.blocks(BLOCK_BYTES) + copies : 0);
+        stays(map.pack, sent && !map.cached ? map.here.blocks(BLOCK_BYTES) : 0);
         set(untold, map, sent && !map.told);
         set(unlocked, map, sent && map.told && map.locked < map.until);
         set(wasteful, map, map.isWorthRewriting());

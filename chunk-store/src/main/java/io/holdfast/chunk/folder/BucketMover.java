@@ -62,7 +62,6 @@ public final class BucketMover {
     private final PackMaps maps;
     private final Backlog backlog;
     private final PackWriter writer;
-    private final NodeCopies copies;
     private final LateLocks locks;
     private final InstantSource clock;
     private final FileStore fileStore;
@@ -86,13 +85,7 @@ public final class BucketMover {
      *
      * @throws StoreException.Corrupt when a file is gone without which holes would pass for bytes
      */
-    BucketMover(
-            Path folder,
-            Disk disk,
-            BucketPackHome home,
-            PackWriter writer,
-            NodeCopies copies,
-            PieceLocks locks)
+    BucketMover(Path folder, Disk disk, BucketPackHome home, PackWriter writer, PieceLocks locks)
             throws IOException {
         this.folder = folder;
         this.disk = disk;
@@ -100,7 +93,6 @@ public final class BucketMover {
         this.maps = home.maps;
         this.backlog = home.backlog;
         this.writer = writer;
-        this.copies = copies;
         this.locks = new LateLocks(folder, disk, home, locks);
         this.clock = home.clock;
         this.fileStore = Files.getFileStore(folder);
@@ -450,7 +442,6 @@ public final class BucketMover {
         }
         for (int pack : backlog.stayingBeyond(Math.min(diskBytes, room) / 2)) {
             keepHere(pack, kind -> kind == FrameKind.PIECE);
-            copies.shrink(pack);
         }
         for (int pack : backlog.unpunched()) {
             home.punch(pack);

@@ -2,7 +2,6 @@ package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
-import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
 import java.io.EOFException;
@@ -36,7 +35,6 @@ final class BucketPackHome implements PackHome {
     private final Bucket.Opener opener;
     private final BucketCache cache = new BucketCache(this::bucket);
     private final NodeShelf shelf;
-    private final FetchedChunks fetched;
 
     /** Held while the file of a pack is replaced. */
     private final Object replacing = new Object();
@@ -58,8 +56,6 @@ final class BucketPackHome implements PackHome {
         this.settings = settings;
         this.opener = opener;
         this.shelf = new NodeShelf(folder.resolve(FolderPackHome.PACKS), this);
-        this.fetched =
-                new FetchedChunks(folder.resolve(FolderPackHome.PACKS), FetchedChunks.MOST_BYTES);
     }
 
     synchronized Bucket bucket() throws IOException {
@@ -199,35 +195,9 @@ final class BucketPackHome implements PackHome {
     }
 
     @Override
-    public byte[] chunkForClient(ChunkIndex.Located at, Checked reader) throws StoreException {
-        if (!isInBucketAlone(at)) {
-            return reader.read();
-        }
-        byte[] frame = fetched.read(at);
-        if (frame == null) {
-            frame = reader.read();
-            fetched.add(at, frame);
-        }
-        return frame;
-    }
-
-    private boolean isInBucketAlone(ChunkIndex.Located at) {
-        try {
-            return !isOnDisk(at.pack(), at.offset(), at.frameBytes());
-        } catch (IOException e) {
-            return false; // the reader needs the same map, and tells of it
-        }
-    }
-
-    @Override
     public boolean isFar(ChunkIndex.Located at) {
         return !has(
                 local::readNode, at, new byte[PackFormat.RECORD_BYTES], new byte[at.frameBytes()]);
-    }
-
-    @Override
-    public boolean isOnDisk(int pack, long offset, int length) throws IOException {
-        return isHere(maps.of(pack), offset, length);
     }
 
     private static boolean isHere(PackMap map, long offset, int length) {
@@ -259,7 +229,6 @@ final class BucketPackHome implements PackHome {
         local.refresh();
         cache.clear();
         shelf.clearIfIdle();
-        fetched.clearIfIdle();
     }
 
     @Override
@@ -374,7 +343,6 @@ final class BucketPackHome implements PackHome {
             }
         }
         shelf.clear();
-        fetched.close();
         local.close();
     }
 }

@@ -1,11 +1,6 @@
 package io.holdfast.chunk.folder;
 
-import io.holdfast.chunk.StoreException;
 import java.io.IOException;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -22,10 +17,6 @@ final class Carriers {
                     Runtime.getRuntime().availableProcessors());
 
     private static final Semaphore FOR_DISKS = new Semaphore(Math.max(1, ALL / 2), true);
-
-    private static final Executor ASIDE =
-            Executors.newCachedThreadPool(
-                    Thread.ofPlatform().daemon().name("chunk-read").factory());
 
     private static final long SEEK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -45,34 +36,6 @@ final class Carriers {
     /** Waits for a disk, and for nothing else. */
     interface Read {
         void run() throws IOException;
-    }
-
-    /**
-     * Reads on a thread of its own, which costs some microseconds. It takes no place from others, so no other read shows by its time
-     * that this one has waited for a disk. Whoever calls this bounds how many do so at once.
-     */
-    static byte[] aside(PackHome.Checked read) throws StoreException {
-        if (!Thread.currentThread().isVirtual()) {
-            return read.read();
-        }
-        CompletableFuture<byte[]> frame = new CompletableFuture<>();
-        ASIDE.execute(() -> {
-            try {
-                frame.complete(read.read());
-            } catch (StoreException | RuntimeException | Error e) {
-                frame.completeExceptionally(e);
-            }
-        });
-        try {
-            return frame.join();
-        } catch (CompletionException e) {
-            switch (e.getCause()) {
-                case StoreException refused -> throw refused;
-                case RuntimeException unchecked -> throw unchecked;
-                case Error error -> throw error;
-                case null, default -> throw e;
-            }
-        }
     }
 
     static void lendTo(Read read) throws IOException {

@@ -8,7 +8,6 @@ import io.holdfast.chunk.folder.FrameTable.IdWords;
 import io.holdfast.chunk.folder.FrameTable.Row;
 import io.holdfast.chunk.folder.RunFile.Listing;
 import java.io.IOException;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -35,8 +34,6 @@ final class ChunkIndex {
     /** What a frame costs at most in the heap: its bits here, and in the sets of a mark, a sweep and a verification. */
     private static final int MOST_BYTES_EACH = 2;
 
-    private static final SecureRandom RANDOM = new SecureRandom();
-
     private final IndexTables tables;
     private final RunFolder folder;
     private final List<Pack> packs = new ArrayList<>();
@@ -44,14 +41,10 @@ final class ChunkIndex {
     private final BitSet damaged = new BitSet();
     private final BitSet gone = new BitSet();
     private int size;
-    private int roughSize;
     private int durable;
     private int goneFrames;
     private long bytes;
     private long pendingBytes;
-
-    /** Made when it is first asked, which only a member of a pool does. */
-    private volatile @Nullable NodeFilter nodes;
 
     /** Of each frame that took the place of a damaged one: the number of the first one with its id. */
     private final Map<Integer, Integer> putBack = new ConcurrentHashMap<>();
@@ -201,10 +194,6 @@ final class ChunkIndex {
             throw new IllegalStateException("The store has 2^31-1 frames: its index is full");
         }
         tables.add(row);
-        NodeFilter filter = nodes;
-        if (filter != null) {
-            filter.add(row);
-        }
         if (row.kind() == FrameKind.PIECE) {
             pieces.set(size);
         }
@@ -267,20 +256,6 @@ final class ChunkIndex {
         return size;
     }
 
-    /** More than {@link #size}, by up to a half. It changes at secret sizes, so it does not tell which frames were new. */
-    synchronized int roughSize() {
-        if (roughSize <= size) {
-            double more = (size + 1024.0) * RANDOM.nextDouble(1.25, 1.5);
-            roughSize = (int) Math.min(Integer.MAX_VALUE, more);
-        }
-        return roughSize;
-    }
-
-    /** How many tables a client's look asks. */
-    int tables() {
-        return tables.count();
-    }
-
     /** Frames visible. */
     synchronized int durable() {
         return durable;
@@ -329,7 +304,7 @@ final class ChunkIndex {
     // ---- by id
 
     private int find(IdWords key) {
-        return tables.find(key, false, number -> !gone(number));
+        return tables.find(key, number -> !gone(number));
     }
 
     /** Number of the undamaged frame of this id, durable or not; -1 when none. */
@@ -344,56 +319,21 @@ final class ChunkIndex {
         return number < durable() ? number : -1;
     }
 
-    /**
-     * Number of the frame of this id, durable and whole or not; -1 when none. For a client: it takes as long, and
-     * reads as much, whether or not the store has the id.
-     */
-    int evenly(ChunkId id) {
-        return tables.find(IdWords.of(id), true, n -> !gone(n));
-    }
-
-    /**
-     * Looks for a secret number of ids that nobody has, 16 on average. A client can have the ids of its own run in the page cache, and then
-     * see by one read from the disk that a guess stands in another. These looks read the disk just as often as that one would.
-     */
-    void blur() {
-        long half = RANDOM.nextLong();
-        for (int i = Long.bitCount(half & RANDOM.nextLong()); i > 0; i--) {
-            var _ = tables.find(new IdWords(RANDOM.nextLong(), 0, 0, 0), true, _ -> true);
-        }
-    }
-
-    /** False for most ids that are no NODE here, and never for one that is. Looks at no chunk. */
-    boolean mayBeNode(ChunkId id) {
-        NodeFilter filter = nodes;
-        return (filter == null ? newFilter() : filter).mayHave(IdWords.of(id));
-    }
-
-    private NodeFilter newFilter() {
-        NodeFilter filter;
-        int before;
-        synchronized (this) {
-            NodeFilter made = nodes;
-            if (made != null) {
-                return made;
-            }
-            filter = new NodeFilter();
-            nodes = filter;
-            before = size;
-        }
-        filter.read(before, this::row);
-        return filter;
-    }
-
     /** False when no frame of this id was added since the index had this size. Faster than a look-up. */
     boolean mayHaveSince(ChunkId id, int size) {
         return tables.mayHave(IdWords.of(id), size);
     }
 
+    /** Number of the durable frame of this id, damaged or not; -1 when none. */
+    int place(ChunkId id) {
+        int number = find(IdWords.of(id));
+        return number < durable() ? number : -1;
+    }
+
     /** The durable frame of this id, damaged or not. */
     @Nullable Located locate(ChunkId id) {
-        int number = find(IdWords.of(id));
-        return number >= 0 && number < durable() ? present(number) : null;
+        int number = place(id);
+        return number < 0 ? null : present(number);
     }
 
     // ---- by number
@@ -426,9 +366,9 @@ final class ChunkIndex {
                 .orElseGet(() -> Row.none(pack(number)));
     }
 
-    /** Kind of the frame with this number, as {@link #get} has it. Does not read the row of a chunk ({@link RunFile} says why). */
+    /** Kind of the frame with this number, as {@link #get} has it. */
     FrameKind kind(int number) {
-        return tables.kind(number).orElseGet(() -> row(number).kind());
+        return row(number).kind();
     }
 
     /** Length of the frame with this number, as {@link #get} has it. */

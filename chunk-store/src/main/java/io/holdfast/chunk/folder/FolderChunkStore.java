@@ -11,7 +11,6 @@ import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.MendedFrames;
 import io.holdfast.chunk.Mender;
-import io.holdfast.chunk.Payer;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Pooling;
 import io.holdfast.chunk.StoreException;
@@ -25,9 +24,9 @@ import io.holdfast.chunk.gc.GcState;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -48,7 +47,6 @@ import org.jspecify.annotations.Nullable;
  * packs/0000000001.pack     header, then frames ({@link PackFormat})
  * packs/0000000001.idx      what is in it ({@link PackIndexFile}); written when the pack is sealed
  * index/A-B.run             where each id stands ({@link RunFile}); made from those, and may be deleted
- * nodes/0000000001.nodes    a pack's manifests once more, for clients to read ({@link NodeCopies}); may be deleted
  * BUCKET                    where sealed packs go, if not on the disk ({@link BucketStore})
  * </pre>
  *
@@ -77,7 +75,7 @@ public final class FolderChunkStore implements CollectedStore {
      * How a store is kept; may change between two openings.
      *
      * @param packBytes a pack that would grow beyond it is sealed and a new one begun; a larger frame
-     *     gets a pack of its own. 4 KiB to 1 GiB. From 2 MiB on, each pack ends a secret part of an eighth sooner
+     *     gets a pack of its own. 4 KiB to 1 GiB
      * @param collection how patient its collector is
      */
     public record Options(int packBytes, GcState.Config collection) {
@@ -106,9 +104,6 @@ public final class FolderChunkStore implements CollectedStore {
     /** How the names begin of the files in a store's folder in which its node keeps the cluster's record. */
     public static final String RECORD = "RECORD";
 
-    /** How long one {@link #checkPacks} goes on making copies of nodes. */
-    private static final Duration COPYING = Duration.ofSeconds(10);
-
     private final PackHome home;
     private final UUID incarnation;
     private final List<Finding> findings;
@@ -116,8 +111,6 @@ public final class FolderChunkStore implements CollectedStore {
     private final FileStore fileStore;
     private final ClosureProof proof = new ClosureProof();
     private final FolderCollector collector;
-    private final Repeated repeated;
-    private final NodeCopies copies;
     private final FrameReader reader;
     private final PackWriter writer;
     private final Optional<BucketMover> mover;
@@ -151,11 +144,26 @@ public final class FolderChunkStore implements CollectedStore {
         try {
             Files.deleteIfExists(folder.resolve(StoreFile.NAME + Disk.TEMPORARY));
             files.removeTemporary();
+            removeManifestCopies(folder.resolve("nodes"));
             PackHome home = BucketStore.home(folder, disk, buckets, clock);
             return new FolderChunkStore(folder, home, options, disk, storeLock);
         } catch (IOException | RuntimeException e) {
             storeLock.close();
             throw e;
+        }
+    }
+
+    /** Release 0.2 kept a second copy of every manifest in this folder. Any other file in it stays. */
+    private static void removeManifestCopies(Path nodes) {
+        try {
+            for (int pack : PackFormat.sequences(nodes, ".nodes")) {
+                Files.deleteIfExists(nodes.resolve(PackFormat.name(pack, ".nodes")));
+            }
+            if (Files.isDirectory(nodes, LinkOption.NOFOLLOW_LINKS)) {
+                Files.delete(nodes);
+            }
+        } catch (IOException e) {
+            // Nothing reads what is left, and "gc --dry-run" lists it as not of the store.
         }
     }
 
@@ -222,12 +230,9 @@ public final class FolderChunkStore implements CollectedStore {
         this.incarnation = found.incarnation().orElseGet(UUID::randomUUID);
         RunFolder runs = new RunFolder(folder, incarnation, disk, news);
         this.index = new ChunkIndex(runs, home, options.runFrames());
-        this.repeated = new Repeated(folder);
-        this.copies = new NodeCopies(folder, home, news);
-        this.reader = new FrameReader(folder, index, home, copies, proof);
+        this.reader = new FrameReader(folder, index, home, proof);
         this.collector =
-                new FolderCollector(
-                        index, proof, this::read, folder, home, copies, options.collection());
+                new FolderCollector(index, proof, this::read, folder, home, options.collection());
         if (!found.hasStoreFile()) {
             StoreFile.write(disk, folder, incarnation);
         }
@@ -241,8 +246,6 @@ public final class FolderChunkStore implements CollectedStore {
                                 : options.packBytes(),
                         index,
                         collector,
-                        repeated,
-                        copies,
                         storeLock);
         this.mover =
                 home instanceof BucketPackHome sent
@@ -252,21 +255,19 @@ public final class FolderChunkStore implements CollectedStore {
                                         disk,
                                         sent,
                                         writer,
-                                        copies,
                                         new PieceLocks(index, this::read, home)))
                         : Optional.empty();
         try {
             writer.recover(found);
         } catch (IOException | RuntimeException e) {
             index.close();
-            copies.close();
             throw e;
         }
         this.findings = found.findings();
     }
 
     /**
-     * Says who is told, from any thread, when a run of the index, or a file of copied nodes, is made again or cannot be written. That loses nothing,
+     * Says who is told, from any thread, when a run of the index is made again or cannot be written. That loses nothing,
      * but speaks of the disk. What has happened since opening is told at once.
      */
     public void tellOfIndex(Consumer<String> listener) {
@@ -281,16 +282,6 @@ public final class FolderChunkStore implements CollectedStore {
     /** Who sends the sealed packs to the store's bucket, once it is started; empty for a store on disk. */
     public Optional<BucketMover> bucket() {
         return mover;
-    }
-
-    @Override
-    public boolean hasBucket() {
-        return mover.isPresent();
-    }
-
-    /** What was done so that frames which the store held are as much work as new ones. */
-    Repeated.Work repeatedWork() {
-        return repeated.work();
     }
 
     /** What opening found and dealt with, oldest pack first; empty after a clean close. */
@@ -316,7 +307,7 @@ public final class FolderChunkStore implements CollectedStore {
     @Override
     public boolean append(UUID session, byte[] frame, int offset, int length) throws IOException {
         FrameKind kind = requireNoPiece(frame, offset, length);
-        return writer.append(session, false, kind, frame, offset, length).isNew();
+        return writer.append(session, kind, frame, offset, length).isNew();
     }
 
     private static FrameKind requireNoPiece(byte[] frame, int offset, int length)
@@ -337,10 +328,6 @@ public final class FolderChunkStore implements CollectedStore {
     public void checkPacks() throws IOException {
         writer.checkOpenPacks();
         home.refresh();
-        copies.refresh();
-        Usage usage = usage();
-        long room = usage.freeBytes() - 2 * usage.reservedBytes();
-        long copyingEnds = System.nanoTime() + COPYING.toNanos();
         int end = index.durable();
         for (int first = 0; first < end; ) {
             int pack = index.pack(first);
@@ -349,9 +336,6 @@ public final class FolderChunkStore implements CollectedStore {
                 if (index.markDamaged(n)) {
                     proof.forget();
                 }
-            }
-            if (System.nanoTime() - copyingEnds < 0) {
-                room -= copies.make(pack, room);
             }
             first = next;
         }
@@ -387,15 +371,10 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     @Override
-    public ClientView.Frames clientFrames(UUID session) {
-        return new ViewOfCopies(session);
-    }
-
-    @Override
-    public ClientView.Frames mendedFrames(UUID session, Payer payer) {
+    public ClientView.Frames mendedFrames(UUID session, Mender.Budget budget) {
         Mender with = mender;
-        ClientView.Frames view = clientFrames(session);
-        return with == null ? view : new MendedFrames(view, with, payer);
+        ClientView.Frames view = frames(session);
+        return with == null ? view : new MendedFrames(view, with, budget);
     }
 
     /** Says who puts back what {@link #mendedFrames} find damaged. */
@@ -497,18 +476,6 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     @Override
-    public long repeatedBytes(LogPosition upTo) {
-        return repeated.places.total() == 0 ? 0 : repeated.places.before(index.firstAfter(upTo));
-    }
-
-    @Override
-    public void passOver(byte[] frame, int offset, int length) {
-        var _ = index.held(Frame.id(frame, offset, length));
-        repeated.places.add(index.size(), 1);
-        repeated.sent(frame, offset, length, false);
-    }
-
-    @Override
     public Stretch stretch(LogPosition from, LogPosition to) {
         return index.stretch(from, to);
     }
@@ -583,7 +550,7 @@ public final class FolderChunkStore implements CollectedStore {
     }
 
     /** The durable, undamaged frames. One that was put back has the number that it had before. */
-    private class View implements ClientView.Frames {
+    private final class View implements ClientView.Frames {
         private final UUID session;
 
         View(UUID session) {
@@ -593,12 +560,12 @@ public final class FolderChunkStore implements CollectedStore {
         @Override
         public int append(byte[] frame, int offset, int length) throws IOException {
             FrameKind kind = requireNoPiece(frame, offset, length);
-            return index.first(writer.appendSent(session, kind, frame, offset, length));
+            return index.first(writer.append(session, kind, frame, offset, length).number());
         }
 
         @Override
         public void appendPiece(byte[] frame) throws IOException {
-            writer.append(session, false, FrameKind.PIECE, frame, 0, frame.length);
+            writer.append(session, FrameKind.PIECE, frame, 0, frame.length);
             sync();
         }
 
@@ -613,43 +580,25 @@ public final class FolderChunkStore implements CollectedStore {
         }
 
         @Override
-        public int pins() {
-            return collector.pins(session);
-        }
-
-        @Override
-        public int numbers() {
-            return index.roughSize();
+        public long pinBytes() {
+            return collector.pinBytes(session);
         }
 
         @Override
         public int find(ChunkId id) {
-            int number = durable(id);
-            return number >= 0 && index.whole(number) ? index.first(number) : -1;
-        }
-
-        @Override
-        public int place(ChunkId id) {
-            int number = durable(id);
+            int number = index.held(id);
             return number < 0 ? -1 : index.first(number);
         }
 
         @Override
-        public boolean mayBeNode(ChunkId id) {
-            return index.mayBeNode(id);
-        }
-
-        int durable(ChunkId id) {
-            int number = index.evenly(id);
-            return number < index.durable() ? number : -1;
+        public int place(ChunkId id) {
+            int number = index.place(id);
+            return number < 0 ? -1 : index.first(number);
         }
 
         @Override
         public int number(ChunkId id) {
-            return pinned(index.held(id));
-        }
-
-        int pinned(int number) {
+            int number = index.held(id);
             return number >= 0 && collector.pin(session, number) ? index.first(number) : -1;
         }
 
@@ -661,35 +610,6 @@ public final class FolderChunkStore implements CollectedStore {
         @Override
         public FrameKind kind(int number) {
             return index.kind(number);
-        }
-    }
-
-    /** For a client, whose clock is not to tell it where frames stand in the log. */
-    private final class ViewOfCopies extends View {
-        ViewOfCopies(UUID session) {
-            super(session);
-        }
-
-        @Override
-        public byte[] read(ChunkId id) throws IOException {
-            return reader.readForClient(id);
-        }
-
-        /** Evenly: a manifest can name a guess in each of its nodes, and new frames are found sooner than old ones. */
-        @Override
-        public int number(ChunkId id) {
-            int number = durable(id);
-            return number >= 0 && index.whole(number) ? pinned(number) : -1;
-        }
-
-        @Override
-        public int tables() {
-            return index.tables();
-        }
-
-        @Override
-        public void blur() {
-            index.blur();
         }
     }
 }

@@ -72,7 +72,6 @@ final class FolderCollector {
     private final Reader reader;
     private final Path folder;
     private final PackHome home;
-    private final NodeCopies copies;
     private final Fossils fossils = new Fossils();
     private final Set<UUID> sessions = new HashSet<>();
 
@@ -99,14 +98,12 @@ final class FolderCollector {
             Reader reader,
             Path folder,
             PackHome home,
-            NodeCopies copies,
             GcState.Config config) {
         this.index = index;
         this.proof = proof;
         this.reader = reader;
         this.folder = folder;
         this.home = home;
-        this.copies = copies;
         this.state = GcState.fresh(config, new Epoch(0, Site.LOCAL));
     }
 
@@ -125,8 +122,8 @@ final class FolderCollector {
         return number >= 0 && pin(session, number) ? number : -1;
     }
 
-    synchronized int pins(UUID session) {
-        return fossils.pins(session);
+    synchronized long pinBytes(UUID session) {
+        return fossils.pinBytes(session);
     }
 
     synchronized void begin(UUID session) {
@@ -430,20 +427,15 @@ final class FolderCollector {
     private void leave(BitSet gone) throws IOException {
         // One pack at a time is in memory: its frames have numbers that follow one another.
         List<Integer> rewritten = new ArrayList<>();
-        BitSet losingNodes = new BitSet();
         try {
-            gone.stream()
-                    .filter(n -> index.kind(n) != FrameKind.DATA)
-                    .forEach(n -> losingNodes.set(index.pack(n)));
+
             for (int last = gone.length() - 1; last >= 0; ) {
                 int first = index.unlist(last);
                 synchronized (this) {
                     leaving.clear(first, last + 1);
                 }
                 rewritten.add(index.pack(last));
-                if (losingNodes.get(rewritten.getLast())) {
-                    copies.shrink(rewritten.getLast());
-                }
+
                 last = gone.previousSetBit(first - 1);
             }
         } finally {

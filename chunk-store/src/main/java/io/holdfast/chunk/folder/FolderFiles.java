@@ -29,7 +29,6 @@ final class FolderFiles {
         HEADERS(Outcome.STAYS, "headers of packs: they say which pack of which store a file is"),
         INDEXES(Outcome.STAYS, "indexes of packs: they say what is where in a pack"),
         RUNS(Outcome.STAYS, "runs of the index: they say where each id stands in the store"),
-        NODES(Outcome.STAYS, "copies of manifests, for clients to read: they go with their pieces"),
         BUCKET(Outcome.STAYS, "settings and maps: they say where in the bucket the packs are"),
         PACK_LOST(Outcome.STAYS, "indexes without their pack: they say that it was lost"),
         STORE(Outcome.STAYS, "files STORE and LOCK: which store this is, and that it is open"),
@@ -123,9 +122,6 @@ final class FolderFiles {
             add(Why.RECORD, bytes);
         } else if (root.resolve(RunFolder.NAME).equals(file.getParent()) && RunFolder.isRun(file)) {
             add(temporary ? Why.TEMPORARY : Why.RUNS, bytes);
-        } else if (root.resolve(NodeCopies.NAME).equals(file.getParent())
-                && PackFormat.sequence(file, NodeCopies.SUFFIX).isPresent()) {
-            add(Why.NODES, bytes);
         } else if (number(named, PackMaps.SUFFIX) > 0
                 || name.startsWith(BucketStore.FILE) && root.equals(file.getParent())) {
             add(Why.BUCKET, bytes);

@@ -7,7 +7,6 @@ import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
@@ -29,8 +28,8 @@ final class FolderPackHome implements PackHome {
     FolderPackHome(Path folder, Disk disk) {
         this.packs = folder.resolve(PACKS);
         this.disk = disk;
-        this.readers = new PackReaders(pack -> packs.resolve(PackFormat.packName(pack)));
-        this.nodes = new ReadAround(readers::read, System::nanoTime, new SecureRandom());
+        this.readers = new PackReaders(packs);
+        this.nodes = new ReadAround(readers::read, System::nanoTime);
     }
 
     /** Makes the folders that are absent, each name durable before anything is put below it. */

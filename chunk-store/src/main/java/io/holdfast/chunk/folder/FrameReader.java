@@ -3,7 +3,6 @@ package io.holdfast.chunk.folder;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClosureProof;
 import io.holdfast.chunk.Frame;
-import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -13,21 +12,10 @@ import java.nio.file.Path;
  *
  * @param folder of the store, for messages
  */
-record FrameReader(
-        Path folder, ChunkIndex index, PackHome home, NodeCopies copies, ClosureProof proof) {
-    /** From its pack. @throws StoreException when it is missing or damaged, or the disk fails */
+record FrameReader(Path folder, ChunkIndex index, PackHome home, ClosureProof proof) {
+    /** @throws StoreException when the frame is missing or damaged, or the disk fails */
     byte[] read(ChunkId id) throws StoreException {
         return fromPack(whole(id));
-    }
-
-    /** As {@link #read}; but from a copy, where there is one. */
-    byte[] readForClient(ChunkId id) throws StoreException {
-        ChunkIndex.Located at = whole(id);
-        if (at.kind() == FrameKind.DATA) {
-            return Carriers.aside(() -> home.chunkForClient(at, () -> fromPack(at)));
-        }
-        byte[] copy = copies.read(at);
-        return copy != null ? copy : fromPack(at);
     }
 
     private ChunkIndex.Located whole(ChunkId id) throws StoreException {

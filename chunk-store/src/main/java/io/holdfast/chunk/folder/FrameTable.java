@@ -15,16 +15,8 @@ interface FrameTable extends AutoCloseable {
     /** A row by its place. @throws Rotten */
     Row row(int place);
 
-    /** The kind of a row; reads nothing from the disk for DATA. @throws Rotten */
-    default FrameKind kind(int place) {
-        return row(place).kind();
-    }
-
     /** The last place before {@code end} whose row has this key and is not damaged; -1 for none. @throws Rotten */
     int find(IdWords key, int end);
-
-    /** Reads from the disk what {@link #find} would, had the table this key. @throws Rotten */
-    default void feign(IdWords key) {}
 
     /** Gives back what the collector of the heap would not. */
     @Override

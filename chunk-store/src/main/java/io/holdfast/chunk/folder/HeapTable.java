@@ -1,19 +1,16 @@
 package io.holdfast.chunk.folder;
 
-import java.security.SecureRandom;
 import java.util.Arrays;
 
 /**
  * A table of frames in the heap, which grows at its end: for the packs that are too new or too few for a file. Room for
- * a row takes 52 bytes, and is doubled at a secret row of its last quarter: that takes milliseconds, and a client could else count whether
- * its guess has taken a row. Rows whose hashes end alike are chained, the newest first.
+ * a row takes 52 bytes, and is doubled when it is used up. Rows whose hashes end alike are chained, the newest first.
  */
 final class HeapTable implements FrameTable {
     /** What a row takes at most, with the room beside it that is not used yet. */
-    static final int MOST_BYTES_EACH = 139;
+    static final int MOST_BYTES_EACH = 104;
 
     private static final int FIRST_ROOM = 64;
-    private static final SecureRandom RANDOM = new SecureRandom();
 
     private final long salt;
     private long[] keys = new long[4 * FIRST_ROOM];
@@ -26,30 +23,17 @@ final class HeapTable implements FrameTable {
 
     private int[] next = new int[FIRST_ROOM];
     private int size;
-    private int growsAt = secretlyFull(FIRST_ROOM);
 
     HeapTable(long salt) {
         this.salt = salt;
     }
 
-    /** A secret number in the last quarter of so many rows. */
-    static int secretlyFull(int rows) {
-        return rows - RANDOM.nextInt(rows / 4);
-    }
-
-    /** How many rows it has room for. */
-    synchronized int room() {
-        return next.length;
-    }
-
     synchronized void add(Row row) {
-        if (size == growsAt) {
-            int room = 2 * room();
-            growsAt = secretlyFull(room);
-            keys = Arrays.copyOf(keys, 4 * room);
-            rest = Arrays.copyOf(rest, 3 * room);
-            heads = new int[room];
-            next = new int[room];
+        if (size == next.length) {
+            keys = Arrays.copyOf(keys, 8 * size);
+            rest = Arrays.copyOf(rest, 6 * size);
+            heads = new int[2 * size];
+            next = new int[2 * size];
             for (int place = 0; place < size; place++) {
                 link(place);
             }

@@ -1,6 +1,5 @@
 package io.holdfast.chunk.folder;
 
-import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.folder.FrameTable.IdWords;
 import io.holdfast.chunk.folder.FrameTable.Rotten;
@@ -16,7 +15,6 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
@@ -26,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The rows of all frames of a store, by number and by id: tables that follow one another as their packs do. Thread-safe.
  *
- * <p>New frames go into a table in the heap. When that has {@code runFrames} rows, or a secret part of a quarter fewer, the next pack begins another one.
+ * <p>New frames go into a table in the heap. When that has {@code runFrames} rows, the next pack begins another one.
  * All upkeep is one step, which writes a run and puts it in the place of some neighbours:
  *
  * <pre>
@@ -52,7 +50,6 @@ final class IndexTables {
     private final PackHome home;
     private final int runFrames;
     private final SecureRandom salts = new SecureRandom();
-    private final long decoySalt = salts.nextLong();
 
     /** Held while runs are replaced, or the index of a pack is written. Taken before {@link #heapWork}, and that before this monitor. */
     private final ReentrantLock work = new ReentrantLock(true);
@@ -142,12 +139,11 @@ final class IndexTables {
 
     /** Begins a pack after all others. @return whether that has ended a table */
     synchronized boolean begin(int pack) {
-        // Smaller ones are for tests, which want to know where they end.
-        int enough = runFrames < WORTH_A_THREAD ? runFrames : HeapTable.secretlyFull(runFrames);
+
         boolean another =
                 parts.isEmpty()
                         || parts.getLast().isRun()
-                        || parts.getLast().table.size() >= enough;
+                        || parts.getLast().table.size() >= runFrames;
         if (another) {
             Numbering numbering = new Numbering(end(), new BitSet());
             append(new Part(new HeapTable(salts.nextLong()), numbering, pack));
@@ -189,24 +185,14 @@ final class IndexTables {
         return rows * HeapTable.MOST_BYTES_EACH <= ChunkIndex.heapBytes();
     }
 
-    /** How many tables there are; 1 for none. */
-    int count() {
-        return Math.max(1, parts.size());
-    }
-
     // ---- reading
 
-    /**
-     * The highest number whose row has this key and is not damaged, and that passes a test; -1 for none.
-     *
-     * @param evenly to do the same work whether and wherever there is such a row: every table is asked, and one run reads
-     *     an id even if none has the key. Else a stranger would hear from the disk what the store holds
-     */
-    int find(IdWords key, boolean evenly, IntPredicate test) {
+    /** The highest number whose row has this key and is not damaged, and that passes a test; -1 for none. */
+    int find(IdWords key, IntPredicate test) {
         long began = System.nanoTime();
         int found = Integer.MAX_VALUE;
         do {
-            found = find(key, evenly, found);
+            found = find(key, found);
         } while (found >= 0 && !test.test(found));
         Carriers.giveWayAfter(System.nanoTime() - began);
         return found;
@@ -225,59 +211,34 @@ final class IndexTables {
         return false;
     }
 
-    private int find(IdWords key, boolean evenly, int end) {
+    private int find(IdWords key, int end) {
         for (int repairs = 0; ; ) {
             List<Part> all = parts;
-            int found = -1;
-            boolean inRun = false;
             int i = all.size() - 1;
             try {
-                for (; i >= 0 && (evenly || found < 0); i--) {
+                for (; i >= 0; i--) {
                     Part part = all.get(i);
                     int first = part.numbering.first();
                     int place = first < end ? part.table.find(key, part.numbering.place(end)) : -1;
                     if (place >= 0) {
-                        found = Math.max(found, part.numbering.number(place));
-                        inRun |= part.isRun();
+                        return part.numbering.number(place);
                     }
                 }
-                if (evenly && !inRun && !all.isEmpty()) {
-                    i = decoy(all, key);
-                    all.get(i).table.feign(key);
-                }
-                return found;
+                return -1;
             } catch (Rotten | InternalError | IllegalStateException e) {
                 repairs += recover(all.get(i), e, repairs);
             }
         }
     }
 
-    /** The table that an absent key seems to be in: the same each time, and a large one more often. */
-    private int decoy(List<Part> all, IdWords key) {
-        Part last = all.getLast();
-        int numbers = last.numbering.first() + (last.isRun() ? last.table.size() : 0);
-        long number = (key.hash(decoySalt) >>> 32) * numbers >>> 32;
-        return Bisection.first(0, all.size(), i -> all.get(i).numbering.first() > number) - 1;
-    }
-
     /** The row of a number; empty when a sweep has removed the frame and its row is gone as well. */
     Optional<Row> row(int number) {
-        return ofRow(number, FrameTable::row);
-    }
-
-    /** The kind in that row; reads nothing from the disk for DATA. */
-    Optional<FrameKind> kind(int number) {
-        return ofRow(number, FrameTable::kind);
-    }
-
-    private <T> Optional<T> ofRow(int number, BiFunction<FrameTable, Integer, T> atPlace) {
         return ask(
                 number,
                 part ->
                         part.numbering.isGap(number)
                                 ? Optional.empty()
-                                : Optional.of(
-                                        atPlace.apply(part.table, part.numbering.place(number))));
+                                : Optional.of(part.table.row(part.numbering.place(number))));
     }
 
     /** The first of the numbers {@code [from, to)} of one pack whose frame ends after an offset; {@code to} for none. */

@@ -1,6 +1,5 @@
 package io.holdfast.chunk.folder;
 
-import io.holdfast.chunk.StoreException;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
@@ -71,21 +70,6 @@ interface PackHome extends Closeable {
     /** Whether the read of a frame may ask a bucket. */
     default boolean isFar(ChunkIndex.Located at) {
         return false;
-    }
-
-    /** Whether so many bytes from an offset on are to stay on the disk, for now. */
-    default boolean isOnDisk(int pack, long offset, int length) throws IOException {
-        return true;
-    }
-
-    /** Reads a whole frame, and checks it. */
-    interface Checked {
-        byte[] read() throws StoreException;
-    }
-
-    /** A chunk for a client: by {@code reader}, or from a copy of what that has lately had to fetch from afar. */
-    default byte[] chunkForClient(ChunkIndex.Located at, Checked reader) throws StoreException {
-        return reader.read();
     }
 
     /** Lets go of what {@link #read} keeps open, so that later reads see the packs that are there now. */

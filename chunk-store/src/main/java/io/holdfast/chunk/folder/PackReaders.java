@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.function.IntFunction;
 
 /**
  * Positioned reads from packs, with a bounded number of open files. Thread-safe. An interrupt of a
@@ -20,17 +19,16 @@ import java.util.function.IntFunction;
 final class PackReaders implements Closeable {
     private static final int MAX_OPEN = 128;
 
-    private final IntFunction<Path> files;
+    private final Path packs;
     private final Map<Integer, FileChannel> open = new LinkedHashMap<>(16, 0.75f, true);
     private boolean closed;
 
-    /** @param files by the number of a pack */
-    PackReaders(IntFunction<Path> files) {
-        this.files = files;
+    PackReaders(Path packs) {
+        this.packs = packs;
     }
 
     Path path(int pack) {
-        return files.apply(pack);
+        return packs.resolve(PackFormat.packName(pack));
     }
 
     /** Fills {@code target} from {@code offset} on. @throws EOFException when the pack is shorter */
@@ -65,7 +63,7 @@ final class PackReaders implements Closeable {
 
     private synchronized FileChannel channel(int pack) throws IOException {
         if (closed) {
-            throw new IOException("The store of " + path(pack) + " is closed");
+            throw new IOException("The store in " + packs.getParent() + " is closed");
         }
         FileChannel channel = open.get(pack);
         if (channel == null) {

@@ -9,12 +9,10 @@ import io.holdfast.chunk.StoreException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -51,9 +49,6 @@ final class PackWriter {
         long end;
         long durableEnd;
 
-        /** From 0 to 1, and secret: else a client could fill it to the brim, and see which of its guesses is new. */
-        final double slack = RANDOM.nextDouble();
-
         OpenPack(
                 int sequence,
                 String name,
@@ -64,17 +59,11 @@ final class PackWriter {
             this.sequence = sequence;
             this.name = name;
             this.file = file;
-            this.entries = new ArrayList<>(RANDOM.nextInt(1024, 2048)); // grows at secret sizes
-            this.entries.addAll(entries);
+            this.entries = new ArrayList<>(entries);
             this.end = end;
             this.durableEnd = durableEnd;
         }
     }
-
-    private static final SecureRandom RANDOM = new SecureRandom();
-
-    /** Smaller packs are for tests, which want to know where they end. */
-    private static final int SLACK_FROM_BYTES = 2 << 20;
 
     /** Of frames in rolled packs that are not durable. */
     private static final int MOST_UNSYNCED = 2 * PackFormat.MAX_FRAMES;
@@ -88,8 +77,6 @@ final class PackWriter {
     private final int packBytes;
     private final ChunkIndex index;
     private final FolderCollector collector;
-    private final Repeated repeated;
-    private final NodeCopies copies;
     private final StoreLock storeLock;
 
     /** Guards everything below, and the tail file's writes. */
@@ -105,9 +92,6 @@ final class PackWriter {
     private int durableNames;
     private boolean syncing;
 
-    /** Of the frames that clients have sent, new or not: so a sync waits and leads alike, whoever had them. */
-    private long sentSynced;
-
     private boolean closed;
     private @Nullable IOException failure;
     private volatile LogPosition durableEnd = LogPosition.START;
@@ -119,8 +103,6 @@ final class PackWriter {
             int packBytes,
             ChunkIndex index,
             FolderCollector collector,
-            Repeated repeated,
-            NodeCopies copies,
             StoreLock storeLock) {
         this.folder = folder;
         this.home = home;
@@ -128,8 +110,6 @@ final class PackWriter {
         this.packBytes = packBytes;
         this.index = index;
         this.collector = collector;
-        this.repeated = repeated;
-        this.copies = copies;
         this.storeLock = storeLock;
     }
 
@@ -181,7 +161,6 @@ final class PackWriter {
             file.close();
             throw e;
         }
-        copies.begin(pack.sequence(), pack.entries());
         if (keep) {
             tail = open;
         } else {
@@ -190,18 +169,13 @@ final class PackWriter {
         }
     }
 
-    /**
-     * Appends a checked frame unless the log has it, and pins it for the session either way.
-     *
-     * @param ofClient whether to look for it {@link ChunkIndex#evenly}
-     */
-    Appended append(
-            UUID session, boolean ofClient, FrameKind kind, byte[] frame, int offset, int length)
+    /** Appends a checked frame unless the log has it, and pins it for the session either way. */
+    Appended append(UUID session, FrameKind kind, byte[] frame, int offset, int length)
             throws IOException {
         ChunkId id = Frame.id(frame, offset, length);
         int looked = index.size();
-        int held = ofClient ? index.evenly(id) : index.number(id);
-        if (held >= 0 && index.whole(held) && collector.pin(session, held)) {
+        int held = index.number(id);
+        if (held >= 0 && collector.pin(session, held)) {
             requireWritable();
             return new Appended(held, false);
         }
@@ -221,9 +195,6 @@ final class PackWriter {
             int damaged = index.damaged(id);
             write(pack, id, frame, offset, length);
             pack.end = at + (long) length;
-            if (kind != FrameKind.DATA) {
-                copies.add(pack.sequence, at, frame, offset, length);
-            }
             int number = index.add(pack.sequence, entry, damaged);
             pack.entries.add(entry);
             var _ = collector.pin(session, number);
@@ -233,18 +204,7 @@ final class PackWriter {
         }
     }
 
-    /** Appends a client's frame, with the same work for the disk whether or not the log has it. */
-    int appendSent(UUID session, FrameKind kind, byte[] frame, int offset, int length)
-            throws IOException {
-        Appended done = append(session, true, kind, frame, offset, length);
-        if (!done.isNew()) {
-            repeated.places.add(index.size(), length);
-        }
-        repeated.sent(frame, offset, length, done.isNew());
-        return done.number();
-    }
-
-    /** The tail's frames do not count, so this begins where a pack has ended, and no client knows when. */
+    /** Whether the rolled packs hold so many unsynced frames that their rows could fill the heap. */
     private boolean isSyncOverdue() {
         return tail != null
                 && !rolled.isEmpty()
@@ -252,10 +212,9 @@ final class PackWriter {
     }
 
     private boolean hasRoom(OpenPack pack, int frameBytes) {
-        double part = packBytes < SLACK_FROM_BYTES ? 1 : 1 - pack.slack / 8;
         return pack.entries.isEmpty()
-                || pack.entries.size() < part * PackFormat.MAX_FRAMES
-                        && pack.end + PackFormat.RECORD_BYTES + frameBytes <= part * packBytes;
+                || pack.entries.size() < PackFormat.MAX_FRAMES
+                        && pack.end + PackFormat.RECORD_BYTES + frameBytes <= packBytes;
     }
 
     /** The pack for a frame of so many bytes: the tail, or a new one. */
@@ -288,7 +247,6 @@ final class PackWriter {
         }
         lastSequence = sequence;
         packCount++;
-        copies.begin(sequence, List.of());
         OpenPack begun = new OpenPack(sequence, name, file, List.of(), PackFormat.HEADER_BYTES, 0);
         tail = begun;
         return begun;
@@ -349,10 +307,9 @@ final class PackWriter {
     /** Called and left with the lock held; others get it meanwhile. */
     private LogPosition syncPacks() throws IOException {
         int target = index.size();
-        long sent = repeated.taken();
         while (true) {
             requireWritable();
-            if (index.durable() >= target && sentSynced >= sent) {
+            if (index.durable() >= target) {
                 return durableEnd;
             }
             if (!syncing) {
@@ -372,24 +329,15 @@ final class PackWriter {
         List<OpenPack> indexed = new ArrayList<>();
         OpenPack current = tail;
         long currentEnd = current == null ? 0 : current.end;
-        long sent = repeated.taken();
-        long repeatedBytes = repeated.places.total();
-        boolean anySent = sent > sentSynced;
-        boolean anyNew = target > index.durable() || newNames || !sealing.isEmpty();
-        CompletableFuture<Void> held = CompletableFuture.completedFuture(null);
         IOException problem = null;
         lock.unlock();
         try {
-            // At one moment: a later fsync would also carry what a client has sent meanwhile.
-            held = anySent ? repeated.sync() : held;
             for (OpenPack pack : sealing) {
                 if (pack.durableEnd < pack.end) {
                     pack.file.sync();
                 }
             }
-            if (!anyNew) {
-                repeated.syncInPlaceOfPack();
-            } else if (current != null) {
+            if (current != null) {
                 current.file.sync();
             }
             if (newNames) {
@@ -403,7 +351,6 @@ final class PackWriter {
         } catch (IOException e) {
             problem = e;
         } finally {
-            held.join();
             lock.lock();
             syncing = false;
             synced.signalAll();
@@ -416,7 +363,6 @@ final class PackWriter {
         }
         // An append may have failed meanwhile, and cut off what was just synced.
         requireWritable();
-        sentSynced = sent;
         durableNames = names;
         for (OpenPack pack : sealing) {
             pack.durableEnd = pack.end;
@@ -429,7 +375,6 @@ final class PackWriter {
             current.durableEnd = currentEnd;
         }
         index.publish(target);
-        repeated.places.synced(repeatedBytes);
         durableEnd = target == 0 ? LogPosition.START : index.get(target - 1).after();
         if (!indexed.isEmpty()) {
             index.keepUp();
@@ -449,7 +394,6 @@ final class PackWriter {
 
     private void writeIndex(OpenPack pack) throws IOException {
         byte[] bytes = PackIndexFile.write(incarnation, pack.sequence, pack.end, pack.entries);
-        copies.seal(pack.sequence);
         home.seal(pack.sequence, bytes);
         long digest = PackIndexFile.digest(bytes);
         index.sealed(RunFile.Listing.of(pack.sequence, pack.entries, pack.end, pack.end, digest));
@@ -642,9 +586,7 @@ final class PackWriter {
             closeQuietly(tail.file);
         }
         index.close();
-        closeQuietly(copies);
         home.close();
-        repeated.close();
         storeLock.close();
     }
 

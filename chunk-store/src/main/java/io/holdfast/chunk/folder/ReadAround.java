@@ -3,18 +3,15 @@ package io.holdfast.chunk.folder;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import java.util.random.RandomGenerator;
 
 /**
- * Reads NODE frames so that a walk takes a few seeks for a megabyte of a pack, and not one for each node. Linux reads ahead, but a walk
+ * Reads NODE frames so that a walk takes one seek for a megabyte of a pack, and not one for each node. Linux reads ahead, but a walk
  * goes backwards, or in any order that a client has chosen. So a read that has taken as long as a seek brings the megabyte around
  * it into the page cache, which takes about as long again. From flash and from memory nothing more is read. Thread-safe.
  *
  * @param clock in nanoseconds
- * @param random says where each megabyte begins. At fixed places they would be a ruler, by which a client measures how much room
- *     its guess at another's file has taken before its nodes, while a pack lacks its {@link NodeCopies}
  */
-record ReadAround(Packs packs, LongSupplier clock, RandomGenerator random) {
+record ReadAround(Packs packs, LongSupplier clock) {
     static final int WINDOW_BYTES = 1 << 20;
 
     private static final long SEEK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -31,10 +28,7 @@ record ReadAround(Packs packs, LongSupplier clock, RandomGenerator random) {
         packs.read(pack, offset, target);
         if (clock.getAsLong() - began >= SEEK_NANOS && target.length < WINDOW_BYTES) {
             try {
-                packs.read(
-                        pack,
-                        Math.max(0, offset - random.nextInt(WINDOW_BYTES - target.length)),
-                        new byte[WINDOW_BYTES]);
+                packs.read(pack, offset - offset % WINDOW_BYTES, new byte[WINDOW_BYTES]);
             } catch (IOException e) {
                 // The pack's end, or damage that whoever needs those bytes will be told of.
             }

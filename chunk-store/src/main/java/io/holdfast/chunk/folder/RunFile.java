@@ -13,45 +13,37 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.UUID;
-import java.util.function.IntFunction;
-import java.util.stream.Stream;
 
 /**
  * A run, {@code index/0000000001-0000000042.run}: a table of frames in a file, which says what the indexes of these
  * packs say, and where each id stands. Written once, and read through a mapping.
  *
- * <p>The ids are sorted by the high 39 bits of their salted hash, and that order is cut into buckets of about 16. A
+ * <p>The rows are sorted by the high 39 bits of their salted hash, and that order is cut into buckets of about 16. A
  * look-up reads one bucket of the filter, which has 16 more bits of each hash: they turn away all but one in 4,000 of the
- * ids that are absent. Only then it reads an id. The filter takes 2.5 bytes a frame and should stay in
- * memory; the other 88 bytes need not.
- *
- * <p>A client can time the page cache, and so see which rows are neighbours: that would tell it whether a guess has come
- * with its own chunks, or with somebody else's. So only the read of a chunk needs its row. A look-up reads sorted ids alone,
- * the heap knows which frames are chunks, and the rows of all others stand once more, without chunks between them.
+ * ids that are absent. Only then it reads a place and a row. The filter takes 2.5 bytes a frame and should stay in
+ * memory; the other 52 bytes need not.
  *
  * <p>Every answer is made of bytes that were checked for this answer, also "it is not here". So opening reads the summary
  * alone, and what rots later is found as well. Checks are {@link IdWords#mix} over the salt, the place and the bytes.
  *
- * <p>Layout, version 2; numbers are big-endian:
+ * <p>Layout, version 1; numbers are big-endian:
  *
  * <pre>
  * bytes        what
  * 48 n         rows, in the order of the log: 32 id, 4 pack, 4 offset, 4 shape ({@link Row}), 4 check
- * 48 m         once more, those that are no DATA
- * 40 n         ids, sorted: 32 id, 4 place of its row, with the sign when that is damaged, 4 check
  * 8 (n/16+2)   buckets: 4 where it begins among the sorted, 4 check of that, its end and its marks; then n, 0
  * 2 n          marks, sorted: the low 16 of the 39 bits
+ * 4 n          places of the rows, sorted: 1 the other bytes XORed, 3 place
  * s            summary: 4 magic "HFRN", 4 version, 16 store incarnation, 8 salt, 4 number of packs;
  *              for each pack a {@link Listing}: 4 + 4 + 8 + 8 + 8 + 8;
- *              the places of PIECE frames, of damaged frames, and of all that are no DATA: each 4 length, and a BitSet's bytes
+ *              the places of PIECE frames, then of damaged frames: each 4 length, and a BitSet's bytes
  * 8            4 s, 4 CRC-32C of the summary
  * </pre>
  */
 final class RunFile implements FrameTable {
     private static final int MAGIC = 0x4846524e;
-    private static final int VERSION = 2;
+    private static final int VERSION = 1;
     private static final int ROW_BYTES = 48;
-    private static final int ID_BYTES = 40;
     private static final int LISTING_BYTES = 40;
     private static final int PLACE_BITS = 24;
     private static final int PLACES = 1 << PLACE_BITS;
@@ -96,12 +88,9 @@ final class RunFile implements FrameTable {
     private final long salt;
     private final int size;
     private final int buckets;
-    private final long idsAt;
     private final long bucketsAt;
     private final long marksAt;
-
-    /** Counts the DATA rows alone; all others are its gaps. */
-    private final Numbering chunks;
+    private final long placesAt;
 
     private RunFile(Path path, MappedFile file) throws IOException {
         this.path = path;
@@ -112,19 +101,15 @@ final class RunFile implements FrameTable {
         byte[] bytes = file.inOrder().asSlice(end - length, length).toArray(ValueLayout.JAVA_BYTE);
         int crc = file.atRandom().get(INT, end + 4);
         require(PackFormat.crc(bytes, 0, length) == crc, "its summary is damaged");
-        ByteBuffer in = ByteBuffer.wrap(bytes);
-        this.summary = summary(in);
-        BitSet nodes = bits(in);
-        this.chunks = new Numbering(0, nodes);
+        this.summary = summary(ByteBuffer.wrap(bytes));
         long rows = summary.packs.stream().mapToLong(Listing::frames).sum();
         this.salt = summary.salt;
         this.size = (int) rows;
         this.buckets = buckets(size);
-        this.idsAt = ROW_BYTES * (rows + nodes.cardinality());
-        this.bucketsAt = idsAt + ID_BYTES * rows;
+        this.bucketsAt = ROW_BYTES * rows;
         this.marksAt = bucketsAt + 8L * (buckets + 1);
-        require(rows <= PLACES && marksAt + 2 * rows == end - length, "it has a wrong length");
-        require(nodes.length() <= size, "it is odd");
+        this.placesAt = marksAt + 2 * rows;
+        require(rows <= PLACES && placesAt + 4 * rows == end - length, "it has a wrong length");
         require(Math.max(summary.pieces.length(), summary.damaged.length()) <= size, "it is odd");
     }
 
@@ -140,9 +125,8 @@ final class RunFile implements FrameTable {
     }
 
     private static Summary summary(ByteBuffer in) throws IOException {
-        require(
-                in.remaining() >= 36 && in.getInt() == MAGIC && in.getInt() == VERSION,
-                "its version is unknown here");
+        require(in.remaining() >= 36 && in.getInt() == MAGIC, "it is no run of an index");
+        require(in.getInt() == VERSION, "another release has written it, in another layout");
         UUID incarnation = new UUID(in.getLong(), in.getLong());
         long salt = in.getLong();
         int count = in.getInt();
@@ -188,7 +172,7 @@ final class RunFile implements FrameTable {
     /** Asks the kernel for the filter: in one go that takes a fraction of what its pages take one by one. */
     void loadFilter() {
         try {
-            file.inOrder().asSlice(bucketsAt, marksAt + 2L * size - bucketsAt).load();
+            file.inOrder().asSlice(bucketsAt, placesAt - bucketsAt).load();
         } catch (InternalError e) {
             // A page cannot be read: the first look-up that needs it has the run made again.
         }
@@ -201,25 +185,17 @@ final class RunFile implements FrameTable {
 
     @Override
     public Row row(int place) {
-        int stands = chunks.isGap(place) ? size + place - chunks.place(place) : place;
-        return row(file.inOrder(), (long) ROW_BYTES * stands, salt, place);
+        return row(file.inOrder(), place);
     }
 
-    @Override
-    public FrameKind kind(int place) {
-        return chunks.isGap(place) ? row(place).kind() : FrameKind.DATA;
-    }
-
-    private static IdWords key(MemorySegment bytes, long at) {
-        return new IdWords(
-                bytes.get(LONG, at),
-                bytes.get(LONG, at + 8),
-                bytes.get(LONG, at + 16),
-                bytes.get(LONG, at + 24));
-    }
-
-    private static Row row(MemorySegment bytes, long at, long salt, int place) {
-        IdWords key = key(bytes, at);
+    private Row row(MemorySegment bytes, int place) {
+        long at = (long) ROW_BYTES * place;
+        IdWords key =
+                new IdWords(
+                        bytes.get(LONG, at),
+                        bytes.get(LONG, at + 8),
+                        bytes.get(LONG, at + 16),
+                        bytes.get(LONG, at + 24));
         Row row =
                 new Row(
                         key,
@@ -249,7 +225,7 @@ final class RunFile implements FrameTable {
             char mark = bytes.get(CHAR, marksAt + 2L * i);
             check = IdWords.mix(check, mark);
             if (mark == mark(sought)) {
-                found = Math.max(found, candidate(i, key, end));
+                found = Math.max(found, candidate(i, key, sought, end));
             }
         }
         if ((int) (check >>> 32) != bytes.get(INT, at + 4)) {
@@ -258,26 +234,29 @@ final class RunFile implements FrameTable {
         return found;
     }
 
-    @Override
-    public void feign(IdWords key) {
-        if (size > 0) {
-            var _ = candidate((int) ((key.hash(salt) >>> 32) * size >>> 32), key, 0);
-        }
-    }
-
-    /** The place of the i-th of the sorted ids, if it is one that {@link #find} looks for; else -1. */
-    private int candidate(int i, IdWords key, int end) {
-        MemorySegment bytes = file.atRandom();
-        long at = idsAt + (long) ID_BYTES * i;
-        IdWords its = key(bytes, at);
-        int place = bytes.get(INT, at + 32);
-        if (checkOfId(its.hash(salt), place, i) != bytes.get(INT, at + 36) || place >= size) {
+    /** The place of the i-th of the sorted rows. */
+    private int place(int i) {
+        long at = placesAt + 4L * i;
+        int stored = file.atRandom().get(INT, at);
+        int place = stored & PLACES - 1;
+        if (stored != withParity(place) || place >= size) {
             throw rotten(at);
         }
-        return place >= 0 && place < end && its.equals(key) ? place : -1;
+        return place;
     }
 
-    private static Rotten rotten(long at) {
+    /** The place of the i-th of the sorted rows, if it is one that {@link #find} looks for; else -1. */
+    private int candidate(int i, IdWords key, long sought, int end) {
+        int place = place(i);
+        Row row = row(file.atRandom(), place);
+        long its = sortKey(row.key().hash(salt), 0);
+        if (mark(its) != mark(sought) || bucket(its, buckets) != bucket(sought, buckets)) {
+            throw rotten(placesAt + 4L * i);
+        }
+        return place < end && !row.damaged() && row.key().equals(key) ? place : -1;
+    }
+
+    private Rotten rotten(long at) {
         return new Rotten("it is damaged near offset " + at);
     }
 
@@ -303,8 +282,8 @@ final class RunFile implements FrameTable {
         return (char) (sortKey >>> PLACE_BITS);
     }
 
-    private static int checkOfId(long hash, int signedPlace, int i) {
-        return (int) (IdWords.mix(IdWords.mix(hash, signedPlace), i) >>> 32);
+    private static int withParity(int place) {
+        return (place ^ place >>> 8 ^ place >>> 16) << PLACE_BITS | place;
     }
 
     private static int check(Row row, long hash, int place) {
@@ -316,37 +295,31 @@ final class RunFile implements FrameTable {
         return IdWords.mix(IdWords.mix(IdWords.mix(salt, bucket), from), to);
     }
 
-    /** Writes a run: is given all rows, then finished. Takes 8 bytes of heap for each row, and at most 12 MiB more. For one thread. */
+    /** Writes a run: is given all rows, then finished. Takes 8 bytes of heap for each row. For one thread. */
     static final class Writer implements Closeable {
         /** Unwritten pages count as memory, and hold up the fsyncs of packs. */
         private static final int SYNC_BYTES = 32 << 20;
 
-        /** So many ids are fetched with one pass over the rows; one by one, each might take a seek. */
-        private static final int IDS_A_PASS = 1 << 18;
-
-        private final Path path;
         private final PackHome.Appender file;
         private final Summary summary;
-        private final BitSet nodes = new BitSet();
         private final long[] sorted;
         private final ByteBuffer buffer = ByteBuffer.allocate(64 << 10);
         private int rows;
         private int unsynced;
 
-        Writer(Disk disk, Path path, UUID incarnation, long salt, List<Listing> packs)
-                throws IOException {
-            this.path = path;
+        /** @param file empty; is closed with this writer */
+        Writer(PackHome.Appender file, UUID incarnation, long salt, List<Listing> packs) {
+            this.file = file;
             this.summary = new Summary(incarnation, salt, packs, new BitSet(), new BitSet());
             this.sorted = new long[packs.stream().mapToInt(Listing::frames).sum()];
-            this.file = disk.append(path, 0);
         }
 
         void add(Row row) throws IOException {
-            long hash = row.key().hash(summary.salt);
-            write(row, hash, rows);
-            if (row.kind() != FrameKind.DATA) {
-                nodes.set(rows);
-            }
+            IdWords key = row.key();
+            long hash = key.hash(summary.salt);
+            room().putLong(key.a()).putLong(key.b()).putLong(key.c()).putLong(key.d());
+            room().putInt(row.pack()).putInt(row.offset()).putInt(row.shape());
+            room().putInt(check(row, hash, rows));
             if (row.kind() == FrameKind.PIECE) {
                 summary.pieces.set(rows);
             }
@@ -357,64 +330,10 @@ final class RunFile implements FrameTable {
             rows++;
         }
 
-        private void write(Row row, long hash, int place) throws IOException {
-            put(room(), row.key()).putInt(row.pack()).putInt(row.offset()).putInt(row.shape());
-            room().putInt(check(row, hash, place));
-        }
-
-        private static ByteBuffer put(ByteBuffer out, IdWords key) {
-            return out.putLong(key.a()).putLong(key.b()).putLong(key.c()).putLong(key.d());
-        }
-
-        /** Writes the two sections that repeat the rows, which it reads back. */
-        private void writeCopies() throws IOException {
-            flush();
-            MappedFile written = MappedFile.of(path);
-            try {
-                IntFunction<Row> at =
-                        place ->
-                                row(
-                                        written.inOrder(),
-                                        (long) ROW_BYTES * place,
-                                        summary.salt,
-                                        place);
-                for (int n = nodes.nextSetBit(0); n >= 0; n = nodes.nextSetBit(n + 1)) {
-                    Row row = at.apply(n);
-                    write(row, row.key().hash(summary.salt), n);
-                }
-                flush();
-                for (int first = 0; first < rows; first += IDS_A_PASS) {
-                    writeIds(first, Math.min(rows, first + IDS_A_PASS), at);
-                }
-            } catch (Rotten | InternalError | IndexOutOfBoundsException e) {
-                throw new IOException("its disk gives back other bytes than it was given", e);
-            } finally {
-                written.arena().close();
-            }
-        }
-
-        private void writeIds(int from, int to, IntFunction<Row> at) throws IOException {
-            long[] byPlace = new long[to - from];
-            Arrays.setAll(byPlace, k -> (sorted[from + k] & PLACES - 1) << Integer.SIZE | k);
-            Arrays.sort(byPlace);
-            ByteBuffer ids = ByteBuffer.allocate(ID_BYTES * byPlace.length);
-            for (long both : byPlace) {
-                int place = (int) (both >>> Integer.SIZE);
-                int k = (int) both;
-                Row row = at.apply(place);
-                int signed = row.damaged() ? place | Integer.MIN_VALUE : place;
-                put(ids.position(ID_BYTES * k), row.key())
-                        .putInt(signed)
-                        .putInt(checkOfId(row.key().hash(summary.salt), signed, from + k));
-            }
-            write(ids.array(), ids.capacity());
-        }
-
         /** Writes the rest, and fsyncs. */
         void finish() throws IOException {
             require(rows == sorted.length, "its packs list another number of frames");
             Arrays.sort(sorted);
-            writeCopies();
             int buckets = buckets(rows);
             int to = 0;
             for (int bucket = 0; bucket < buckets; bucket++) {
@@ -432,6 +351,9 @@ final class RunFile implements FrameTable {
             for (long key : sorted) {
                 room().putChar(mark(key));
             }
+            for (long key : sorted) {
+                room().putInt(withParity((int) key & PLACES - 1));
+            }
             flush();
             byte[] end = summaryBytes();
             file.write(end, 0, end.length);
@@ -439,12 +361,9 @@ final class RunFile implements FrameTable {
         }
 
         private byte[] summaryBytes() {
-            List<byte[]> sets =
-                    Stream.of(summary.pieces, summary.damaged, nodes)
-                            .map(BitSet::toByteArray)
-                            .toList();
-            int length = 36 + LISTING_BYTES * summary.packs.size();
-            length += sets.stream().mapToInt(set -> 4 + set.length).sum();
+            byte[] pieces = summary.pieces.toByteArray();
+            byte[] damaged = summary.damaged.toByteArray();
+            int length = 44 + LISTING_BYTES * summary.packs.size() + pieces.length + damaged.length;
             ByteBuffer out = ByteBuffer.allocate(length + 8).putInt(MAGIC).putInt(VERSION);
             out.putLong(summary.incarnation.getMostSignificantBits());
             out.putLong(summary.incarnation.getLeastSignificantBits());
@@ -453,7 +372,7 @@ final class RunFile implements FrameTable {
                 out.putInt(one.pack).putInt(one.frames).putLong(one.frameBytes);
                 out.putLong(one.packBytes).putLong(one.fileBytes).putLong(one.digest);
             }
-            sets.forEach(set -> out.putInt(set.length).put(set));
+            out.putInt(pieces.length).put(pieces).putInt(damaged.length).put(damaged);
             return out.putInt(length).putInt(PackFormat.crc(out.array(), 0, length)).array();
         }
 
@@ -466,13 +385,9 @@ final class RunFile implements FrameTable {
         }
 
         private void flush() throws IOException {
-            write(buffer.array(), buffer.position());
+            file.write(buffer.array(), 0, buffer.position());
+            unsynced += buffer.position();
             buffer.clear();
-        }
-
-        private void write(byte[] bytes, int length) throws IOException {
-            file.write(bytes, 0, length);
-            unsynced += length;
             if (unsynced >= SYNC_BYTES) {
                 file.sync();
                 unsynced = 0;

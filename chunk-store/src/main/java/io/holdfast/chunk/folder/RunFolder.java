@@ -132,7 +132,7 @@ final class RunFolder {
         }
         try {
             try (RunFile.Writer writer =
-                    new RunFile.Writer(disk, temporary, incarnation, salt, packs)) {
+                    new RunFile.Writer(disk.append(temporary, 0), incarnation, salt, packs)) {
                 rows.into(writer::add);
                 writer.finish();
             }

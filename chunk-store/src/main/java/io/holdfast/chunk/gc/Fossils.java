@@ -68,10 +68,10 @@ public final class Fossils {
         return true;
     }
 
-    /** How many frames a session has pinned. */
-    public int pins(UUID session) {
+    /** About how much memory the pins of a session take. */
+    public long pinBytes(UUID session) {
         FrameSet some = pins.get(session);
-        return some == null ? 0 : some.size();
+        return some == null ? 0 : some.bytes();
     }
 
     /** Ends the pins of a session. */

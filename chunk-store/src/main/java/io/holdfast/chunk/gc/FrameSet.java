@@ -17,21 +17,22 @@ public final class FrameSet {
     /** A list of so many takes as much as the bits of a page. */
     private static final int MOST_LISTED = PAGE / Character.SIZE;
 
-    /** A page with its shortest list. */
-    private static final int PAGE_BYTES = 72;
-
     private @Nullable Page[] pages = {};
 
     /** The pages that have a frame. */
     private final BitSet used = new BitSet();
 
-    private int size;
+    private int pageBytes;
 
     /** The set's part of {@link #PAGE} numbers: a sorted list while it is small, then a bit for each number. */
     private static final class Page {
         private char[] listed = new char[4];
         private int count;
         private @Nullable BitSet bits;
+
+        int bytes() {
+            return 64 + (bits != null ? PAGE / Byte.SIZE : Character.BYTES * listed.length);
+        }
 
         boolean contains(char at) {
             return bits != null ? bits.get(at) : Arrays.binarySearch(listed, 0, count, at) >= 0;
@@ -92,27 +93,16 @@ public final class FrameSet {
             pages = Arrays.copyOf(pages, number + 1 + number / 8);
         }
         used.set(number);
-        boolean isNew = page(number).add((char) (frame & PAGE - 1));
-        size += isNew ? 1 : 0;
+        Page page = page(number);
+        int before = page.bytes();
+        boolean isNew = page.add((char) (frame & PAGE - 1));
+        pageBytes += page.bytes() - before;
         return isNew;
     }
 
-    /** How many frames it has. Any thread may ask, and may be told an older number. */
-    public int size() {
-        return size;
-    }
-
-    /**
-     * The most memory that a set of so many frames takes, however they are spread. What it really takes must decide nothing that a
-     * client sees: a guess that somebody had has an old number, and so a page of its own.
-     *
-     * @param numbers more than the highest number
-     */
-    public static long mostBytes(int frames, int numbers) {
-        long all = frames == 0 ? 0 : Math.ceilDiv(numbers, PAGE);
-        return 5 * all
-                + PAGE_BYTES * Math.min(frames, all)
-                + Math.min(2L * Character.BYTES * frames, PAGE / Byte.SIZE * all);
+    /** About how much memory it takes. Any thread may ask, and may be told an older number. */
+    public long bytes() {
+        return pageBytes + (long) Integer.BYTES * pages.length;
     }
 
     private Page page(int number) {
@@ -120,6 +110,7 @@ public final class FrameSet {
         if (page == null) {
             page = new Page();
             pages[number] = page;
+            pageBytes += page.bytes();
         }
         return page;
     }
@@ -148,8 +139,8 @@ public final class FrameSet {
         if (page.isEmpty()) {
             used.clear(number);
             pages[number] = null;
+            pageBytes -= page.bytes();
         }
-        size--;
         return last;
     }
 
@@ -157,7 +148,7 @@ public final class FrameSet {
     public void clear() {
         used.clear();
         pages = new Page[0];
-        size = 0;
+        pageBytes = 0;
     }
 
     /** Tells of every frame, by rising number. */

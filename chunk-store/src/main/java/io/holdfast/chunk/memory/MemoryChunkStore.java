@@ -238,13 +238,6 @@ public final class MemoryChunkStore implements ChunkStore {
         }
 
         @Override
-        public int numbers() {
-            synchronized (MemoryChunkStore.this) {
-                return 2 * Integer.highestOneBit(log.size() + 1);
-            }
-        }
-
-        @Override
         public long generation() {
             return proof.generation();
         }

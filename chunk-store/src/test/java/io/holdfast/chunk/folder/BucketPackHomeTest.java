@@ -42,9 +42,7 @@ class BucketPackHomeTest extends PackHomeContractTest {
                 (BucketPackHome)
                         BucketStore.home(folder, Disk.REAL, opener(), InstantSource.system());
         // No tail is old enough to be sealed, and the bucket has no locks: the log is not asked.
-        BucketMover mover =
-                new BucketMover(
-                        folder, Disk.REAL, real, null, new NodeCopies(folder, real, _ -> {}), null);
+        BucketMover mover = new BucketMover(folder, Disk.REAL, real, null, null);
         InvocationHandler moving =
                 (_, method, args) -> {
                     try {

@@ -239,13 +239,13 @@ class ChunkIndexProperties {
         int whole = newest >= 0 && !frames.get(newest).damaged ? newest : -1;
         assertEquals(whole, index.number(id));
         assertEquals(whole < durable ? whole : -1, index.held(id));
-        assertEquals(newest, index.evenly(id));
+        assertEquals(newest < durable ? newest : -1, index.place(id));
         assertThat(newest < number || index.mayHaveSince(id, number)).isTrue();
         assertEquals(newest >= 0 && newest < durable ? located(newest) : null, index.locate(id));
         if (newest >= 0) {
             assertEquals(id, index.get(index.first(newest)).id());
         }
-        assertEquals(-1, index.evenly(SimulatedPacks.id(-1 - random.nextInt(1000))));
+        assertEquals(-1, index.place(SimulatedPacks.id(-1 - random.nextInt(1000))));
         assertEquals(frames.get(number).gone ? null : located(number), index.present(number));
         assertEquals(frames.get(number).pack, index.pack(number));
     }

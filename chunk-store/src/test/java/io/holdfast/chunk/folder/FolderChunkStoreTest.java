@@ -6,17 +6,12 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ChunkStoreContractTest;
 import io.holdfast.chunk.ClientView;
-import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.Samples;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.UUID;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,84 +24,21 @@ class FolderChunkStoreTest extends ChunkStoreContractTest {
         return FolderChunkStore.open(folder.resolve("a/b"), new FolderChunkStore.Options(16 << 10));
     }
 
-    /** Else whoever sends a large file sees by the clock that another client has it. */
     @Test
-    void whatOthersHaveIsAsMuchWorkAsWhatIsNew() throws Exception {
-        FolderChunkStore here = (FolderChunkStore) store;
-        byte[] frame = Samples.dataFrame(sealer, 1, 3 << 20);
-        here.frames(new UUID(1, 1)).append(frame, 0, frame.length);
-        here.sync();
-        ChunkStore.Usage usage = here.usage();
-        assertThat(here.repeatedWork().bytes()).isZero();
-        long sent = 0;
-        while (sent <= Repeated.MOST_BYTES) {
-            here.frames(new UUID(1, 2)).append(frame, 0, frame.length);
-            sent += frame.length;
-            here.sync();
-        }
-        assertThat(here.repeatedWork().bytes()).isEqualTo(sent);
-        assertThat(here.usage().frameBytes()).isEqualTo(usage.frameBytes());
-        try (Stream<Path> files = Files.list(folder.resolve("a/b"))) {
-            assertThat(files.map(f -> f.getFileName().toString()))
-                    .noneMatch(name -> name.startsWith("repeated"));
-        }
-    }
+    void openingDeletesTheManifestCopiesOfRelease02AndNothingElse() throws Exception {
+        Path old = folder.resolve("old");
+        Path nodes = old.resolve("nodes");
+        FolderChunkStore.open(old, FolderChunkStore.Options.DEFAULT).close();
+        Path copy =
+                Files.write(Files.createDirectory(nodes).resolve("0000000001.nodes"), new byte[8]);
+        Path foreign = Files.writeString(nodes.resolve("notes.txt"), "somebody's");
+        FolderChunkStore.open(old, FolderChunkStore.Options.DEFAULT).close();
+        assertThat(copy).doesNotExist();
+        assertThat(foreign).exists();
 
-    /** Else a client fills the file to the brim with frames of its own, and the first guess that somebody has drops it. */
-    @Test
-    void theNextFileOfRepeatedFramesIsBegunAtTheSameFrameWhetherThatIsNewOrNot() {
-        byte[] frame = new byte[(int) Repeated.MOST_BYTES / 16];
-        for (boolean isNew : List.of(true, false)) {
-            try (Repeated repeated = new Repeated(folder)) {
-                for (int i = 0; i < 16; i++) {
-                    repeated.sent(frame, 0, frame.length, i > 0);
-                }
-                assertThat(repeated.work().files()).isEqualTo(1);
-                repeated.sent(frame, 0, 1, isNew);
-                assertThat(repeated.work().files()).isEqualTo(2);
-                repeated.sync().join();
-            }
-        }
-    }
-
-    /** On a slow disk one fsync more would tell that one of many guesses is somebody's; and a second one of the same file would carry all that was sent behind it. */
-    @Test
-    void aSyncOfAClientsFramesIsTwoFsyncsWhicheverWereNew() throws Exception {
-        FolderChunkStore here = (FolderChunkStore) store;
-        for (List<Integer> seeds : List.of(List.of(1, 2), List.of(2, 3), List.of(1, 3))) {
-            Repeated.Work before = here.repeatedWork();
-            LogPosition end = here.durableEnd();
-            for (int seed : seeds) {
-                byte[] frame = Samples.dataFrame(sealer, seed, 100);
-                here.frames(new UUID(1, 1)).append(frame, 0, frame.length);
-            }
-            int ofPack = here.sync().equals(end) ? 0 : 1;
-            here.sync(); // nothing has come since
-            Repeated.Work after = here.repeatedWork();
-            assertThat(after.fsyncs() - before.fsyncs()).isEqualTo(1);
-            assertThat(after.inPlaceOfPack() - before.inPlaceOfPack() + ofPack).isEqualTo(1);
-        }
-    }
-
-    /** Only a new frame can end a pack, and that takes time. */
-    @Test
-    void nobodyKnowsWhereAPackEnds() throws Exception {
-        var options = new FolderChunkStore.Options(2 << 20);
-        try (FolderChunkStore large = FolderChunkStore.open(folder.resolve("large"), options)) {
-            byte[] frame = Samples.dataFrame(sealer, 1, 4 << 10);
-            for (int i = 0; i < 4_000; i++) {
-                ByteBuffer.wrap(frame).putInt(frame.length - 4, i);
-                large.append(Samples.SESSION, frame, 0, frame.length);
-            }
-            large.sync();
-            TreeMap<Long, Long> ends = new TreeMap<>();
-            large.inventory().forEach(at -> ends.put(at.after().pack(), at.after().offset()));
-            ends.pollLastEntry();
-            assertThat(Set.copyOf(ends.values()))
-                    .hasSizeGreaterThan(1)
-                    .allSatisfy(end ->
-                            assertThat(end).isBetween((7L << 18) - 2L * frame.length, 2L << 20));
-        }
+        Files.delete(foreign);
+        FolderChunkStore.open(old, FolderChunkStore.Options.DEFAULT).close();
+        assertThat(nodes).doesNotExist();
     }
 
     /** Their rows would stay in the heap, until all clients are refused. */

@@ -17,7 +17,6 @@ import io.holdfast.chunk.gc.GcEvent;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.PolicyResource;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -25,7 +24,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -108,35 +106,6 @@ class FolderSweepTest {
             assertThat(store.read(Samples.id(frame))).isEqualTo(frame);
         }
         return true;
-    }
-
-    @Test
-    void theCopiesOfAManifestGoWithIt() throws Exception {
-        List<byte[]> first = Samples.pieceFrames(1, 3);
-        List<byte[]> second = Samples.pieceFrames(2, 3);
-        ChunkId gone = put(Samples.SESSION, first);
-        put(Samples.SESSION, second);
-        store.release(Samples.SESSION);
-        assertThat(copiedNodes()).contains(hex(first.getLast()));
-        markTwice(Set.of(gone));
-        assertThat(sweep()).isInstanceOf(GcEffect.Delete.class);
-        assertThat(copiedNodes())
-                .doesNotContain(hex(first.getLast()))
-                .contains(hex(second.getLast()));
-    }
-
-    private static String hex(byte[] bytes) {
-        return HexFormat.of().formatHex(bytes);
-    }
-
-    private String copiedNodes() throws IOException {
-        ByteArrayOutputStream all = new ByteArrayOutputStream();
-        try (Stream<Path> files = Files.list(folder.resolve(NodeCopies.NAME))) {
-            for (Path file : files.toList()) {
-                Files.copy(file, all);
-            }
-        }
-        return hex(all.toByteArray());
     }
 
     @Test

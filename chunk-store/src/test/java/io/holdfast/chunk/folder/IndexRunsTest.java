@@ -73,13 +73,6 @@ class IndexRunsTest {
         }
     }
 
-    /** Of the run that {@link #fill} makes. */
-    private static void spoilIds(Path run) throws IOException {
-        for (int i = 0; i < 1_800; i++) {
-            flip(run, 48 * 1_800 + 40 * i);
-        }
-    }
-
     private Path packIndex(int pack) {
         return folder.resolve("packs").resolve(PackFormat.indexName(pack));
     }
@@ -123,9 +116,7 @@ class IndexRunsTest {
         Path run = SimulatedPacks.runs(folder).getFirst();
         long bytes = Files.size(run);
         long unused =
-                (48 + 40) * 20
-                        + 8 * 2
-                        + 4; // where the end of the last bucket has no check of its own
+                48 * 20 + 8 * 2 + 4; // where the end of the last bucket has no check of its own
         for (long at = 0; at < bytes; at += at < 48 * 19 ? 13 : 1) {
             flip(run, at);
             news.clear();
@@ -211,7 +202,7 @@ class IndexRunsTest {
 
     @Test
     void whereRunAndPackIndexAreBothRottenThereIsNoAnswer() throws Exception {
-        spoilIds(fill());
+        flip(fill(), 0);
         flip(packIndex(2), 100);
         try (FolderChunkStore store = open(SMALL);
                 Sealer sealer = Samples.sealer()) {

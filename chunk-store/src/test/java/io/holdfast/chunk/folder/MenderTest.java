@@ -9,7 +9,6 @@ import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.Mender;
-import io.holdfast.chunk.Payer;
 import io.holdfast.chunk.Samples;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.memory.MemoryChunkStore;
@@ -91,8 +90,15 @@ class MenderTest {
 
     /** As a restore does: from the piece down. */
     private List<byte[]> readAll() throws IOException {
+        return readAll(here);
+    }
+
+    /** @param sized says how much space is free */
+    private List<byte[]> readAll(ChunkStore sized) throws IOException {
         ClientView view =
-                new ClientView(here.mendedFrames(SESSION, Payer.ANYBODY), List.of(Frame.id(piece)));
+                new ClientView(
+                        here.mendedFrames(SESSION, Mender.Budget.unlimited(sized)),
+                        List.of(Frame.id(piece)));
         List<byte[]> read = new ArrayList<>();
         for (byte[] frame : frames.reversed()) {
             read.add(view.read(Frame.id(frame)));
@@ -116,7 +122,9 @@ class MenderTest {
     void aRestoreGoesOnWhereOthersHaveFoundTheDamage() throws IOException {
         here.mendWith(mender());
         ClientView view =
-                new ClientView(here.mendedFrames(SESSION, Payer.ANYBODY), List.of(Frame.id(piece)));
+                new ClientView(
+                        here.mendedFrames(SESSION, Mender.Budget.unlimited(here)),
+                        List.of(Frame.id(piece)));
         for (byte[] frame : frames.reversed()) {
             if (Frame.parse(frame, 0, frame.length).kind() != FrameKind.DATA) {
                 assertThat(view.read(Frame.id(frame))).isEqualTo(frame);
@@ -160,7 +168,9 @@ class MenderTest {
     void whatIsGoneIsFetchedForNobodyWhoHasNoRightToIt() throws IOException {
         loseThePacksOf(data);
         here.mendWith(mender());
-        ClientView view = new ClientView(here.mendedFrames(SESSION, Payer.ANYBODY), List.of());
+        ClientView view =
+                new ClientView(
+                        here.mendedFrames(SESSION, Mender.Budget.unlimited(here)), List.of());
 
         assertThatThrownBy(() -> view.read(Frame.id(data)))
                 .isInstanceOf(StoreException.Missing.class);
@@ -192,22 +202,24 @@ class MenderTest {
 
     /** Of a disk of 100 MB, of which clients leave 5. */
     private Mender withFree(long bytes) {
+        return RottenPacks.mender(sized(bytes), there);
+    }
+
+    private ChunkStore sized(long bytes) {
         ChunkStore.Usage usage = new ChunkStore.Usage(0, 0, 0, bytes, 100_000_000, 1_000);
-        return RottenPacks.mender(
-                (ChunkStore)
-                        Proxy.newProxyInstance(
-                                getClass().getClassLoader(),
-                                new Class<?>[] {ChunkStore.class},
-                                (_, method, arguments) -> {
-                                    try {
-                                        return method.getName().equals("usage")
-                                                ? usage
-                                                : method.invoke(here, arguments);
-                                    } catch (InvocationTargetException e) {
-                                        throw e.getCause();
-                                    }
-                                }),
-                there);
+        return (ChunkStore)
+                Proxy.newProxyInstance(
+                        getClass().getClassLoader(),
+                        new Class<?>[] {ChunkStore.class},
+                        (_, method, arguments) -> {
+                            try {
+                                return method.getName().equals("usage")
+                                        ? usage
+                                        : method.invoke(here, arguments);
+                            } catch (InvocationTargetException e) {
+                                throw e.getCause();
+                            }
+                        });
     }
 
     @Test
@@ -229,8 +241,7 @@ class MenderTest {
     void aRestoreGoesOnWhereThereIsNoRoomForWhatIsGone() throws IOException {
         loseThePacksOf(data, frames.get(frames.size() - 2), piece);
         here.mendWith(withFree(3_000_000));
-
-        assertThat(readAll()).containsExactlyElementsOf(frames);
+        assertThat(readAll(sized(3_000_000))).containsExactlyElementsOf(frames);
         assertThat(here.holds(Frame.id(data))).isFalse();
         assertThatThrownBy(() -> withFree(3_000_000).complete(Frame.id(piece)))
                 .hasMessageContaining("no room to put back piece");

@@ -28,17 +28,17 @@ class ReadAroundTest {
     }
 
     private void walk(long seekNanos) throws IOException {
-        ReadAround nodes = new ReadAround(this::read, () -> seeks * seekNanos, new Random(2));
+        ReadAround nodes = new ReadAround(this::read, () -> seeks * seekNanos);
         for (int node : new Random(1).ints(0, NODES).distinct().limit(NODES).toArray()) {
             nodes.read(1, 3L * PAGE * node, new byte[100]);
         }
     }
 
     @Test
-    void aSpinningDiskIsAskedAFewTimesForAMegabyteUpToThePacksEnd() throws IOException {
+    void aSpinningDiskIsAskedTwiceForAMegabyteUpToThePacksEnd() throws IOException {
         walk(8_000_000);
 
-        assertThat(seeks).isLessThan(5L * Math.ceilDiv(PACK_BYTES, ReadAround.WINDOW_BYTES));
+        assertThat(seeks).isEqualTo(2L * Math.ceilDiv(PACK_BYTES, ReadAround.WINDOW_BYTES));
     }
 
     @Test
@@ -46,18 +46,5 @@ class ReadAroundTest {
         walk(200_000);
 
         assertThat(cached.cardinality()).isEqualTo(NODES);
-    }
-
-    @Test
-    void whereAMegabyteBeginsTellsNothingOfTheNodesPlace() throws IOException {
-        ReadAround nodes = new ReadAround(this::read, () -> seeks * 8_000_000, new Random(3));
-        BitSet starts = new BitSet();
-        for (int i = 0; i < 100; i++) {
-            cached.clear();
-            nodes.read(1, PACK_BYTES / 2, new byte[100]);
-            starts.set(cached.nextSetBit(0));
-        }
-
-        assertThat(starts.cardinality()).isGreaterThan(50);
     }
 }

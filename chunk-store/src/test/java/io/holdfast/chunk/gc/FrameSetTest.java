@@ -32,7 +32,6 @@ class FrameSetTest {
         while (!model.isEmpty()) {
             assertThat(set.removeLast()).isEqualTo(model.pollLast());
             assertThat(set.isEmpty()).isEqualTo(model.isEmpty());
-            assertThat(set.size()).isEqualTo(model.size());
         }
     }
 }

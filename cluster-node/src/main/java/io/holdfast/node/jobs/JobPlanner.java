@@ -606,7 +606,6 @@ public final class JobPlanner {
                                 .orElse(
                                         MAX_JOB_BYTES
                                                 + 4 * newest)) // bounded numbers: see AgentWords
-                .setNoQuota(Quota.limit(lookup, client).isEmpty())
                 .setPiece(Wire.bytes(row.piece()))
                 .setFields(fields(row));
     }

@@ -3,8 +3,8 @@ package io.holdfast.node.server;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.epoch.EpochGuard;
+import io.holdfast.agent.storage.ClientBudgets;
 import io.holdfast.agent.storage.CollectorService;
-import io.holdfast.agent.storage.Shares;
 import io.holdfast.agent.storage.StorageLimits;
 import io.holdfast.agent.storage.StorageService;
 import io.holdfast.agent.tls.GrpcServerHost;
@@ -120,8 +120,8 @@ final class DataServers {
                 rehearsals.isUnderWay() ? Set.of("a rehearsal") : Set.of());
     }
 
-    /** @return what its clients send */
-    Shares serveStorage(
+    /** @return its clients' budgets */
+    ClientBudgets serveStorage(
             FolderChunkStore store,
             Verifier verifier,
             PoolMember member,
@@ -169,7 +169,7 @@ final class DataServers {
                                         new ContextCheck(cluster, guard, alarms)),
                                 PoolService.ROLES)
                         .start());
-        return service.shares();
+        return service.budgets();
     }
 
     /**

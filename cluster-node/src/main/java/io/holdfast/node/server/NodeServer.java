@@ -486,6 +486,7 @@ final class NodeServer implements AutoCloseable {
                                 tls, storage.tls(), revocations, log, controller::role, clock));
         certificatesRef.set(certificates);
         metrics.tells(certificates::known);
+        metrics.countsRefusalsOf(storage::budgets);
         SiteRoster roster = new SiteRoster(raft, log, watch, controller::state);
         services.removesSites(roster::finishRemoval);
 

@@ -2,8 +2,8 @@ package io.holdfast.node.server;
 
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.epoch.EpochGuard;
+import io.holdfast.agent.storage.ClientBudgets;
 import io.holdfast.agent.storage.CollectorService;
-import io.holdfast.agent.storage.Shares;
 import io.holdfast.agent.tls.RevocationList;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.chunk.folder.FolderChunkStore;
@@ -49,7 +49,7 @@ final class StorageParts {
     private Optional<FolderChunkStore> folder = Optional.empty();
     private Optional<TlsMaterial> tls = Optional.empty();
     private Optional<StoreCare> care = Optional.empty();
-    private Optional<Shares> shares = Optional.empty();
+    private Optional<ClientBudgets> budgets = Optional.empty();
     private Supplier<List<Fact>> copying = List::of;
     private Consumer<Tempo> begin = _ -> {};
 
@@ -137,7 +137,7 @@ final class StorageParts {
                                 config.data().resolve("ship"),
                                 clock));
         care = Optional.of(own);
-        Shares clients =
+        ClientBudgets clients =
                 data.serveStorage(
                         folder.get(),
                         own.verifier(),
@@ -147,14 +147,13 @@ final class StorageParts {
                         identity.identity().cluster(),
                         alarms,
                         here);
-        clients.without(() -> Shipping.revokedLately(log.state(), clock.instant())::contains);
-        shipping.serves(clients);
-        shares = Optional.of(clients);
+
+        budgets = Optional.of(clients);
     }
 
     /** What the node tells others of its store's clients. Asks the store nothing: that may be waiting for its disk. */
     Optional<MachineReport.Intake> intake(DiskWatch disks) {
-        return shares.flatMap(clients ->
+        return budgets.flatMap(clients ->
                 disks.diskOf(config.data().resolve("store"))
                         .map(disk ->
                                 new MachineReport.Intake(
@@ -167,6 +166,10 @@ final class StorageParts {
     void start(Tempo tempo) {
         care.ifPresent(StoreCare::start);
         begin.accept(tempo);
+    }
+
+    Optional<ClientBudgets> budgets() {
+        return budgets;
     }
 
     Optional<FolderChunkStore> folder() {

@@ -150,7 +150,7 @@ final class Forecast {
                 : Optional.of(
                         "Locked and without a quota: "
                                 + Harm.some(names)
-                                + ". A thief of one can take half of a disk's free room for the lock's time, and of a bucket as much as he likes. Set --quota SIZE.");
+                                + ". If one of them is compromised, it can fill 95 % of a disk, or a bucket without limit, and nothing can be deleted until the lock ends. Set --quota SIZE.");
     }
 
     private static boolean isUnbounded(RecordView record, RecordView.Client client) {

@@ -1,6 +1,7 @@
 package io.holdfast.node.service;
 
 import io.holdfast.agent.AlarmKeeper;
+import io.holdfast.agent.storage.ClientBudgets;
 import io.holdfast.chunk.CollectedStore;
 import io.holdfast.chunk.bucket.BucketReport;
 import io.holdfast.chunk.folder.FolderChunkStore;
@@ -55,6 +56,7 @@ public final class Metrics {
     private final AlarmKeeper alarms;
     private final InstantSource clock;
     private Supplier<List<CertificateView>> certificates = List::of;
+    private Supplier<Optional<ClientBudgets>> budgets = Optional::empty;
 
     /**
      * @param shown whether a job's piece may be shown DR_PROTECTED
@@ -87,6 +89,11 @@ public final class Metrics {
     /** Who knows this node's certificates, and those that it has seen. */
     public void tells(Supplier<List<CertificateView>> known) {
         certificates = known;
+    }
+
+    /** Who has the budgets of this node's storage, once that is served. */
+    public void countsRefusalsOf(Supplier<Optional<ClientBudgets>> storage) {
+        budgets = storage;
     }
 
     public MetricsView view() {
@@ -128,6 +135,7 @@ public final class Metrics {
         shipping.status().ifPresent(s -> shipping(sheet, s));
         store.ifPresent(s -> store(sheet, s));
         store.flatMap(FolderChunkStore::bucket).ifPresent(b -> bucket(sheet, b.report()));
+        budgets.get().ifPresent(b -> refusals(sheet, b));
         collection(sheet, state);
         alarms.alarms()
                 .forEach(a ->
@@ -327,6 +335,16 @@ public final class Metrics {
                 "Bytes deleted from this node's store since the process began.",
                 Map.of(),
                 collected.deletedBytes());
+    }
+
+    private static void refusals(Sheet sheet, ClientBudgets budgets) {
+        budgets.refusals()
+                .forEach((resource, count) ->
+                        sheet.counter(
+                                "holdfast_budget_refusals",
+                                "Requests that this node's storage refused or slowed because a client's budget was used up.",
+                                Map.of("resource", resource.label()),
+                                count));
     }
 
     private static void bucket(Sheet sheet, BucketReport report) {

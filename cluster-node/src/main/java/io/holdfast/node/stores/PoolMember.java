@@ -6,7 +6,6 @@ import io.holdfast.agent.grid.Grids;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.agent.storage.CollectorService;
 import io.holdfast.agent.storage.PoolSeat;
-import io.holdfast.agent.storage.Share;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageService;
 import io.holdfast.agent.tls.ChannelCache;
@@ -69,7 +68,7 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
     private final Leveller leveller;
     private final PoolGrid grid;
     private volatile IntSupplier writers = () -> 0;
-    private volatile Function<UUID, Share> shares = _ -> new Share(System.nanoTime());
+    private volatile Function<UUID, Mender.Budget> budgets;
     private volatile Seat seat = new Seat(List.of(), Optional.empty());
     private volatile Over over =
             new Over(ClusterState.empty(), 0, new Ended(Set.of(), EndedJobs.NONE));
@@ -101,6 +100,7 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
             Path work,
             Alarms alarms,
             InstantSource clock) {
+        this.budgets = _ -> Mender.Budget.unlimited(store);
         this.words = new PieceWords(rows);
         this.booting = booting;
         this.own = own;
@@ -142,7 +142,7 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
     public void serves(StorageService storage) {
         storage.joins(this);
         writers = storage::writers;
-        shares = storage::share;
+        budgets = client -> storage.budgets().of(client.toString());
     }
 
     /** Begins to level, if the record has a pool for it by now; has a grid while that changes. */
@@ -177,8 +177,8 @@ public final class PoolMember implements PoolSeat, PoolRecord, AutoCloseable {
     }
 
     @Override
-    public Share share(UUID client) {
-        return shares.apply(client);
+    public Mender.Budget budget(UUID client) {
+        return budgets.apply(client);
     }
 
     @Override

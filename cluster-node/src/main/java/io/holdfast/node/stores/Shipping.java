@@ -3,7 +3,6 @@ package io.holdfast.node.stores;
 import io.grpc.ManagedChannel;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.storage.PoolClient;
-import io.holdfast.agent.storage.Shares;
 import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.tls.GrpcTls;
@@ -94,7 +93,6 @@ public final class Shipping implements AutoCloseable {
     private volatile Mender.@Nullable Other source;
     private volatile Runnable alongside = () -> {};
     private volatile Mapped mapped = new Mapped(ClusterState.empty(), Optional.empty());
-    private volatile Optional<Shares> shares = Optional.empty();
     private volatile boolean closed;
     private final List<ManagedChannel> channels = new ArrayList<>();
 
@@ -131,11 +129,6 @@ public final class Shipping implements AutoCloseable {
         this.folder = folder;
         this.options = ShipOptions.DEFAULT.sessionsWithin(grace.dividedBy(4));
         this.clock = clock;
-    }
-
-    /** Says what clients send to this node's store; before the start. */
-    public void serves(Shares clients) {
-        shares = Optional.of(clients);
     }
 
     public void start(SiteController controller) {
@@ -222,12 +215,10 @@ public final class Shipping implements AutoCloseable {
                         folder,
                         options,
                         clock);
-        made.peerIsAt(site.peer());
         made.expect(() -> unprotected(log.state(), to.storage(), site.peer()));
         made.owes(() -> claims(log.state(), site.peer()));
         made.skip(this::hasExpiredThere);
-        shares.ifPresent(sent ->
-                made.serves(sent, () -> !revokedLately(log.state(), clock.instant()).isEmpty()));
+        made.afterRevocation(() -> !revokedLately(log.state(), clock.instant()).isEmpty());
         return made;
     }
 

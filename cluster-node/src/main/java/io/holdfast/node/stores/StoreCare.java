@@ -53,7 +53,7 @@ public final class StoreCare implements AutoCloseable {
             InstantSource clock) {
         Leveller leveller = member.leveller();
         Mender mender =
-                new Mender(store, leveller.sources(), piece -> member.share(member.payer(piece)));
+                new Mender(store, leveller.sources(), piece -> member.budget(member.payer(piece)));
         store.mendWith(mender);
         this.scrub =
                 new Scrub(

@@ -1,7 +1,7 @@
 package io.holdfast.node.view;
 
-import io.holdfast.agent.storage.Shares;
-import io.holdfast.agent.storage.Shares.Sender;
+import io.holdfast.agent.storage.ClientBudgets;
+import io.holdfast.agent.storage.ClientBudgets.Sender;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.view.Needs.Fact;
@@ -40,7 +40,7 @@ public final class RoomNeeds {
                 .flatMap(node -> node.intake().stream())
                 .flatMap(intake -> intake.senders().stream())
                 .forEach(one -> all.merge(one.client(), one, RoomNeeds::sum));
-        return Shares.most(List.copyOf(all.values())).stream()
+        return ClientBudgets.most(List.copyOf(all.values())).stream()
                 .flatMap(one ->
                         name(state, one.client()).stream()
                                 .map(name ->

@@ -89,12 +89,4 @@ class QuotaTest {
                         })
                 .hasMessageContaining("at least 1MB");
     }
-
-    @Test
-    void aTicketSaysWhetherAnybodyHasBoundedItsClient() {
-        var job = cluster.backup(TestCluster.CRIT, 1);
-        assertThat(JobPlanner.backupTicket(cluster.lookup(), job).getNoQuota()).isFalse();
-        cluster.set(TestCluster.CRIT, Map.of("quota", "none"));
-        assertThat(JobPlanner.backupTicket(cluster.lookup(), job).getNoQuota()).isTrue();
-    }
 }

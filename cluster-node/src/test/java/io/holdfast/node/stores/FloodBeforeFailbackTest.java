@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.ManagedChannel;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.pki.CertificateAuthority;
-import io.holdfast.agent.storage.Share;
-import io.holdfast.agent.storage.Shares;
+import io.holdfast.agent.storage.ClientBudgets;
+import io.holdfast.agent.storage.Space;
 import io.holdfast.agent.storage.StorageLimits;
 import io.holdfast.agent.storage.StorageService;
 import io.holdfast.agent.tls.GrpcServerHost;
@@ -47,7 +47,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -176,13 +175,10 @@ class FloodBeforeFailbackTest {
                                 Duration.ofMinutes(5)),
                         InstantSource.system());
         open.add(shipper);
-        shipper.peerIsAt(site);
         shipper.expect(() -> Shipping.unprotected(cluster.state(), storage, site));
         shipper.owes(() -> Shipping.claims(cluster.state(), site));
         Instant now = Instant.ofEpochSecond(cluster.now() / 1_000_000);
-        shipper.serves(
-                new Shares(System::nanoTime, now),
-                () -> !Shipping.revokedLately(cluster.state(), now).isEmpty());
+        shipper.afterRevocation(() -> !Shipping.revokedLately(cluster.state(), now).isEmpty());
         return shipper.start();
     }
 
@@ -193,16 +189,19 @@ class FloodBeforeFailbackTest {
                         sink.accept(other.read(id));
                     }
                 };
-        Map<UUID, Share> shares = new HashMap<>();
+        ClientBudgets budgets =
+                new ClientBudgets(
+                        StorageLimits.DEFAULT,
+                        resource -> Space.of(store.usage(), resource),
+                        System::nanoTime,
+                        Instant.EPOCH);
         Scrub scrub =
                 new Scrub(
                         store,
                         new Mender(
                                 store,
                                 far,
-                                piece ->
-                                        shares.computeIfAbsent(
-                                                piece.record().client(), _ -> new Share(0))),
+                                piece -> budgets.of(piece.record().client().toString())),
                         () -> StoreCare.proven(cluster.state(), storage, site),
                         folder.resolve("marks"),
                         new Scrub.Options(

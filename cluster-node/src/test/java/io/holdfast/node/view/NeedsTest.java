@@ -2,7 +2,7 @@ package io.holdfast.node.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.agent.storage.Shares;
+import io.holdfast.agent.storage.ClientBudgets;
 import io.holdfast.agent.tls.HandshakeLimiter.Flood;
 import io.holdfast.node.api.MethodApi.Check;
 import io.holdfast.node.api.Moment;
@@ -78,9 +78,9 @@ class NeedsTest {
         MachineReport local =
                 node(
                         true,
-                        new Shares.Sender(thief, 600_000, 500_000),
-                        new Shares.Sender(TestCluster.CRIT.toString(), 900, 0),
-                        new Shares.Sender("no id", 1, 1));
+                        new ClientBudgets.Sender(thief, 600_000, 500_000),
+                        new ClientBudgets.Sender(TestCluster.CRIT.toString(), 900, 0),
+                        new ClientBudgets.Sender("no id", 1, 1));
         MachineReport dr = node(false);
         List<RoomNeeds.Heavy> senders =
                 RoomNeeds.senders(TestCluster.create().state(), List.of(dr, local), Set.of(thief));
@@ -101,7 +101,7 @@ class NeedsTest {
     }
 
     /** A store that refuses has a fifth of its disk free, another one nothing. */
-    private static MachineReport node(boolean refuses, Shares.Sender... senders) {
+    private static MachineReport node(boolean refuses, ClientBudgets.Sender... senders) {
         return new MachineReport(
                 0,
                 List.of(

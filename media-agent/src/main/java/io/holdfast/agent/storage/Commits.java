@@ -11,6 +11,7 @@ import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.ProveShareReply;
 import io.holdfast.agent.proto.v1.ProveShareRequest;
 import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.agent.storage.ClientBudget.Exclusive;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.ContextCheck;
 import io.holdfast.agent.wire.Errors;
@@ -43,8 +44,6 @@ final class Commits {
     private final Sessions sessions;
     private final OrderedPieces orders;
     private final LongSupplier nanoClock;
-    private final Turns turns = new Turns();
-    private final Turns asking = new Turns();
     private final Proofs proofs = new Proofs();
     private volatile PoolSeat seat = PoolSeat.NONE;
 
@@ -87,8 +86,8 @@ final class Commits {
     }
 
     /**
-     * Ends a new session that would write where it must not, or a client's at a store that has left its pool: that has a part of each
-     * piece, and would tell which. Afterwards, so that nobody counts no writers while one comes in.
+     * Ends a new session that would write where it must not, or a client's at a store that has left its pool: that has only a part of each
+     * piece. Afterwards, so that nobody counts no writers while one comes in.
      *
      * @param ticket as it was signed: a client need not send its map
      */
@@ -171,7 +170,7 @@ final class Commits {
         try (Sessions.Use use =
                 sessions.use(
                         request.getSession(), PeerIdentity.current(), StorageService.WRITING)) {
-            return use.session().times.commit(() -> commit(request, use.session()));
+            return commit(request, use.session());
         }
     }
 
@@ -184,7 +183,8 @@ final class Commits {
                     new PoolCommit(
                             self, seat, session, request, asked -> answer(asked, session, piece));
             // Each holds the answers of all members while it waits for the slowest.
-            StorageService.Call<CommitPieceReply> run = () -> asking.take(session, commit::run);
+            StorageService.Call<CommitPieceReply> run =
+                    () -> session.budget.exclusively(Exclusive.POOL_COMMIT, commit::run);
             return request.getProveOnly() ? run.answer() : proofs.alone(piece.id(), run);
         }
         if (request.getProveOnly()) {
@@ -199,7 +199,7 @@ final class Commits {
         if (!own) {
             pooling.get().keeps(piece.id(), "", Set.of(), false);
         }
-        List<ChunkId> missing = inTurn(session, store -> proofs.commit(store, frame));
+        List<ChunkId> missing = session.walk(() -> proofs.commit(session.store, frame));
         if (own && missing.isEmpty()) {
             pooling.get().keeps(piece.id(), "", Set.of(), true);
         }
@@ -232,7 +232,7 @@ final class Commits {
                         "The sessions of one commit have different maps", "Correct the sender");
             }
             PieceHeader piece = orders.requireFitting(request.getFrame(), session);
-            return session.times.commit(() -> answer(request, session, piece));
+            return answer(request, session, piece);
         }
     }
 
@@ -260,27 +260,12 @@ final class Commits {
                         share(session, request.getAbsentList()),
                         Wire.uuid(request.getSalt(), "salt"),
                         Wire.bits(request.getTell()));
-        ShareProof.Answer answer = inTurn(session, store -> store.prove(piece.root(), question));
+        ShareProof.Answer answer = session.walk(() -> session.store.prove(piece.root(), question));
         return ProveShareReply.newBuilder()
                 .setMissing(Wire.bytes(answer.missing()))
                 .addAllDigests(answer.digests())
                 .setNodes(answer.nodes())
                 .setTold(Wire.bytes(answer.told()))
                 .build();
-    }
-
-    interface Question<B> {
-        B ask(SessionStore store) throws IOException;
-    }
-
-    /** {@link #inTurn}, for a question about so many ids. The turn lasts to the answer, or the next question would time it. */
-    <B> B lookUp(Sessions.Session session, int ids, StorageService.Call<B> question)
-            throws IOException {
-        return turns.take(session, () -> session.times.lookUp(ids, question));
-    }
-
-    /** What may read millions of nodes: of one client there is one such question at a time. */
-    <B> B inTurn(Sessions.Session session, Question<B> question) throws IOException {
-        return turns.take(session, () -> question.ask(session.store));
     }
 }

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A store as an agent hears of its failures. The store's own words name folder, bucket, pack and offset, and so tell
- * where the cluster keeps its data, and who had a chunk first. They go into the storage's log; the agent learns what
+ * where the cluster keeps its data. They go into the storage's log; the agent learns what
  * kind of failure it was, and of which chunk.
  */
 final class Discreet extends ClientView.LentOn {

@@ -317,7 +317,7 @@ public final class PoolClient implements Storage {
                 .requireOne();
     }
 
-    /** The sums over those that answer. Each is sent about as much, so the room is that of the fullest, for each of them. */
+    /** The sums over those that answer. Each is sent about as much, so each counts with the smallest disk and the least room. */
     @Override
     public StoreStatus status() throws RemoteException {
         Collection<StoreStatus> all =
@@ -331,24 +331,12 @@ public final class PoolClient implements Storage {
                 all.stream().mapToLong(StoreStatus::frameBytes).sum(),
                 all.stream().mapToLong(StoreStatus::packs).sum(),
                 all.stream().mapToLong(StoreStatus::freeBytes).sum(),
-                all.stream().mapToLong(StoreStatus::diskBytes).sum(),
+                all.stream().mapToLong(StoreStatus::diskBytes).min().orElse(0) * all.size(),
                 all.stream().mapToLong(StoreStatus::roomBytes).min().orElse(0) * all.size(),
-                all.stream().mapToLong(StoreStatus::spareBytes).min().orElse(0),
-                all.stream().mapToLong(StoreStatus::spareFrames).min().orElse(0),
                 LongMath.saturatedMultiply(
                         all.stream().mapToLong(StoreStatus::freeFrames).min().orElse(0),
                         (long) all.size()),
-                all.stream().mapToLong(StoreStatus::usualDayBytes).sum(),
-                all.stream()
-                        .flatMap(member -> member.sentLately().entrySet().stream())
-                        .collect(
-                                Collectors.toMap(
-                                        Map.Entry::getKey, Map.Entry::getValue, Long::sum)),
-                all.stream()
-                        .mapToLong(StoreStatus::bucketDiskBytes)
-                        .filter(bytes -> bytes > 0)
-                        .min()
-                        .orElse(0),
+                all.size(),
                 LogPosition.START);
     }
 }

@@ -1,10 +1,12 @@
 package io.holdfast.agent.storage;
 
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.PutReply;
+import io.holdfast.agent.storage.ClientBudget.Resource;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.ContextCheck;
 import io.holdfast.agent.wire.Errors;
@@ -15,9 +17,6 @@ import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.gc.FrameSet;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
@@ -29,11 +28,11 @@ import org.slf4j.LoggerFactory;
 /**
  * One stream of frames. The call's thread appends the frames of a request and only then asks for the
  * next, so one request is in memory. A second thread syncs behind it and acknowledges: while one fsync runs, frames
- * gather for the next. When too much of the sender is not yet durable, its frames wait ({@link Writes}).
+ * gather for the next. When too much of the sender is not yet durable, the stream waits for its own fsync.
  *
  * <p>However a stream ends, what it has appended is synced before its place is free for another one.
  *
- * <p>An agent's session knows a frame from its acknowledgement on, and {@link AnswerTimes} says when that is.
+ * <p>An agent's session knows a frame from its acknowledgement on.
  */
 final class PutHandler implements StreamObserver<PutFrames> {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
@@ -52,8 +51,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
     private final ContextCheck check;
     private final Sessions sessions;
     private final Alarms alarms;
-    private final Slots streams;
-    private final Efforts.Effort effort;
+    private final ClientBudget budget;
     private final PeerIdentity peer;
     private final boolean agent;
     private final ServerCallStreamObserver<PutReply> replies;
@@ -65,13 +63,13 @@ final class PutHandler implements StreamObserver<PutFrames> {
     private long appended;
     private long durable;
     private long told;
-    private int unsyncedBytes;
 
-    /** Of the sender's {@link Writes}: the unsynced bytes, and those of the request that is being appended. */
-    private int roomTaken;
+    /** Of this stream; its budget is charged with them. */
+    private long unsyncedBytes;
 
     private boolean halfClosed;
     private boolean ended;
+    private boolean released;
 
     /** The last frame that the store may have got. Of the call's thread alone. */
     private long offered;
@@ -81,16 +79,13 @@ final class PutHandler implements StreamObserver<PutFrames> {
             ContextCheck check,
             Sessions sessions,
             Alarms alarms,
-            Slots streams,
-            Efforts.Effort effort,
             PeerIdentity peer,
             ServerCallStreamObserver<PutReply> replies) {
         this.store = store;
         this.check = check;
         this.sessions = sessions;
         this.alarms = alarms;
-        this.streams = streams;
-        this.effort = effort;
+        this.budget = sessions.budgets.of(peer);
         this.peer = peer;
         this.agent = peer.role().equals(PeerIdentity.AGENT);
         this.replies = replies;
@@ -104,15 +99,11 @@ final class PutHandler implements StreamObserver<PutFrames> {
 
     @Override
     public void onNext(PutFrames frames) {
-        long now = System.nanoTime();
         try {
             take(frames);
             frames.recycle(); // what is refused leaves nothing behind
         } catch (IOException | RuntimeException e) {
             syncRest();
-            if (use != null) {
-                use.session().times.beforeRefusal(now);
-            }
             fail(e);
         }
     }
@@ -135,37 +126,33 @@ final class PutHandler implements StreamObserver<PutFrames> {
                     "Frame has sequence number " + frames.sequence + ", expected " + (appended + 1),
                     "Number the frames of a stream 1, 2, 3, ...");
         }
-        List<Share.Counted> counted = requireFrames(session, frames);
+        requireFrames(session, frames);
         long frameBytes = 0;
         long bytes = 0;
         for (int i = 0; i < frames.count(); i++) {
             frameBytes += frames.length(i);
-            bytes += Math.max(LEAST_BYTES, counted.get(i).kind().room(frames.length(i)));
+            bytes += Math.max(LEAST_BYTES, frames.length(i));
         }
-        int room = takeRoom(bytes);
+        awaitOwnSync(bytes);
         if (session.ended()) {
             throw Sessions.ended(session.id);
         }
-        session.send(frames.count(), bytes, frameBytes);
-        requireRoom(session, counted, bytes);
-        effort.sent(frameBytes);
+        session.send(bytes, frameBytes);
+        takeSpace(frames.count(), bytes);
+        budget.release(Resource.SERVER_TIME, frameBytes * ServerTime.NANOS_PER_BYTE);
         FrameSet taken = new FrameSet();
         offered = appended + frames.count();
-        session.times.append(() -> {
-            for (int i = 0; i < frames.count(); i++) {
-                int number =
-                        session.store.append(frames.buffer, frames.offset(i), frames.length(i));
-                if (number >= 0) {
-                    taken.add(number);
-                    sessions.took(session, number, frames.length(i));
-                }
+        for (int i = 0; i < frames.count(); i++) {
+            int number = session.store.append(frames.buffer, frames.offset(i), frames.length(i));
+            if (number >= 0) {
+                taken.add(number);
             }
-        });
+        }
         lock.lock();
         try {
             pending.addAll(taken);
             appended += frames.count();
-            unsyncedBytes += room;
+            chargeUnsynced(bytes);
             changed.signalAll();
             if (!ended) {
                 replies.request(1);
@@ -175,124 +162,66 @@ final class PutHandler implements StreamObserver<PutFrames> {
         }
     }
 
-    private int takeRoom(long bytes) {
-        int room = effort.writes.take(bytes);
+    /** While the sender has no budget for more unsynced bytes, each of its streams has one request in an fsync. */
+    private void awaitOwnSync(long bytes) {
         lock.lock();
         try {
-            roomTaken += room;
-            if (released) {
-                giveRoom(room);
+            while (!ended && unsyncedBytes > 0 && !budget.allows(Resource.UNSYNCED_BYTES, bytes)) {
+                changed.awaitUninterruptibly();
             }
-            return room;
         } finally {
             lock.unlock();
         }
     }
 
-    /** Holds the lock. A stream that has ended has given all back. */
-    private void giveRoom(int bytes) {
-        int given = Math.min(bytes, roomTaken);
-        roomTaken -= given;
-        effort.writes.give(given);
+    /** Holds the lock. A stream that has ended has released all. */
+    private void chargeUnsynced(long bytes) {
+        if (!released) {
+            unsyncedBytes += bytes;
+            budget.charge(Resource.UNSYNCED_BYTES, bytes);
+        }
     }
 
-    /**
-     * A client must not take the room that others need, nor the other site's storage what the node itself needs to go
-     * on. How much there is exactly is not told: it would say whether a frame was new.
-     */
-    private void requireRoom(Sessions.Session session, List<Share.Counted> counted, long bytes)
-            throws StoreException.Full {
-        ChunkStore.Usage usage = store.usage();
-
+    /** A client takes space from its budget; the other site's storage may take all but what the node itself needs. */
+    private void takeSpace(int frames, long bytes) throws StoreException.Full {
         if (!agent) {
-            if (usage.roomBytes() < bytes) {
+            if (store.usage().roomBytes() < bytes) {
                 throw new StoreException.Full(
                         "No space left on the storage's disk but what its node needs; see: holdfast"
                                 + " status");
             }
             return;
         }
-        Optional<String> why =
-                session.noRoom()
-                        .or(() -> noRoom(session, usage, counted.size(), usage.freeBytes() - bytes))
-                        .or(() -> noRoomForManifests(session, usage, counted));
-        if (why.isPresent()) {
-            session.noRoom(why.get());
-            throw new StoreException.Full(why.get() + "; see: holdfast status");
+        budget.acquire(Resource.INDEX_ENTRIES, frames);
+        try {
+            budget.acquire(Resource.STORED_BYTES, bytes);
+        } catch (StatusRuntimeException full) {
+            sessions.budgets.backupRefused(store.usage().freeBytes());
+            throw full;
         }
     }
 
-    private Optional<String> noRoom(
-            Sessions.Session session, ChunkStore.Usage usage, int frames, long left) {
-        if (left < session.leaves(usage)) {
-            sessions.shares.refused(usage.freeBytes());
-            return Optional.of(
-                    "No space left for this client on the storage's disk: the rest is kept for"
-                            + " other clients, replication and the cluster's own record");
-        }
-        if (!store.hasBucket() && left < session.leavesUnbounded(usage)) {
-            sessions.shares.refused(usage.freeBytes());
-            return Optional.of(
-                    "No space left for this client: under a lock and without a quota it gets half of the free room. If it is meant to send so much:"
-                            + " holdfast client set "
-                            + session.ticket.getFields().getClientName()
-                            + " --quota SIZE");
-        }
-        if (usage.freeFrames() < frames) {
-            return Optional.of(
-                    "No room left for clients: the storage's index takes the memory that the server"
-                            + " has for it");
-        }
-        if (usage.freeFrames() - frames < session.leavesFrames(usage)) {
-            return Optional.of(
-                    "No room left for this client, which has sent very many chunks: the rest of the"
-                            + " storage's index is kept for other clients. Servers with more memory"
-                            + " (-Xmx) have more room");
-        }
-        return Optional.empty();
-    }
-
-    private Optional<String> noRoomForManifests(
-            Sessions.Session session, ChunkStore.Usage usage, List<Share.Counted> counted) {
-        long most = sessions.shares.mostManifestBytes(store.hasBucket() ? usage.diskBytes() : 0);
-        for (Share.Counted frame : counted) {
-            if (!session.share.fitsWalks(frame, usage)) {
-                return Optional.of(
-                        "No room left for this client today: its lists of files name more chunks than the storage's whole index holds. Servers with more memory (-Xmx) have more room");
-            }
-            if (!session.share.fitsManifests(frame.kind(), frame.bytes(), most)) {
-                return Optional.of(
-                        "No space left for this client's lists of files: those of two weeks may take an eighth of the disk of a node that has a bucket,"
-                                + " at either site. If it really has so many folders, enlarge that disk");
-            }
-        }
-        return Optional.empty();
-    }
-
-    /** Before the first of them is appended. No honest agent fails here, so one that does loses its job. @return what counts of each */
-    private List<Share.Counted> requireFrames(Sessions.Session session, PutFrames frames)
+    /** Before the first of them is appended. No honest agent fails here, so one that does loses its job. */
+    private void requireFrames(Sessions.Session session, PutFrames frames)
             throws StoreException.Corrupt {
-        List<Share.Counted> counted = new ArrayList<>(frames.count());
         for (int i = 0; i < frames.count(); i++) {
+            Frame.Header header;
             try {
-                Frame.Header header =
-                        Frame.parse(frames.buffer, frames.offset(i), frames.length(i));
+                header = Frame.parse(frames.buffer, frames.offset(i), frames.length(i));
                 if (agent && Filler.is(header)) {
-                    // The other site would drop it, and never have his piece whole.
+                    // The other site would drop it, and never have this backup whole.
                     throw new StoreException.Corrupt("Not a frame: its domain is that of filler");
                 }
-                counted.add(Share.Counted.of(header));
             } catch (StoreException.Corrupt e) {
                 bar(session, String.valueOf(e.getMessage()));
                 throw e;
             }
-            if (counted.getLast().kind() == FrameKind.PIECE) {
+            if (header.kind() == FrameKind.PIECE) {
                 String what = "Frame " + (frames.sequence + i) + " is a PIECE";
                 bar(session, what);
                 throw Errors.refused(what, "Send a PIECE by CommitPiece");
             }
         }
-        return counted;
     }
 
     private void bar(Sessions.Session session, String what) {
@@ -310,16 +239,15 @@ final class PutHandler implements StreamObserver<PutFrames> {
 
     /**
      * For a stream that breaks off; in the call's thread, so nothing is appended meanwhile. Else a client could leave frames
-     * in the store's memory, stream after stream, that nobody syncs. It takes as long as an acknowledgement.
+     * in the store's memory, stream after stream, that nobody syncs.
      */
     private void syncRest() {
-        Sessions.Use current = use;
-        if (current == null || offered <= durable()) {
+        if (offered <= durable()) {
             return;
         }
         offered = 0;
         try {
-            effort.writes.sync(() -> current.session().times.sync(store::sync));
+            store.sync();
         } catch (IOException | RuntimeException e) {
             log.warn("Frames of a stream that broke off are not synced: {}", e.getMessage());
         }
@@ -344,7 +272,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
         check.acceptStale(frames.context);
         Sessions.Use begun = sessions.use(frames.session, peer, PURPOSES);
         try {
-            streams.take(peer);
+            budget.acquire(Resource.WRITE_STREAMS, 1);
         } catch (RuntimeException e) {
             begun.close();
             throw e;
@@ -391,7 +319,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
     private void syncAll(Sessions.Session session) {
         try {
             while (awaitWork()) {
-                effort.writes.sync(() -> syncOnce(session));
+                syncOnce(session);
             }
         } catch (IOException | RuntimeException e) {
             fail(e);
@@ -428,7 +356,7 @@ final class PutHandler implements StreamObserver<PutFrames> {
     private void syncOnce(Sessions.Session session) throws IOException {
         FrameSet covered;
         long target;
-        int bytes;
+        long bytes;
         lock.lock();
         try {
             target = appended;
@@ -438,14 +366,14 @@ final class PutHandler implements StreamObserver<PutFrames> {
         } finally {
             lock.unlock();
         }
-        session.times.sync(store::sync);
+        store.sync();
         session.store.acknowledge(covered);
         sessions.weigh(session);
         lock.lock();
         try {
             durable = target;
-            unsyncedBytes -= bytes;
-            giveRoom(bytes);
+            chargeUnsynced(-bytes);
+            changed.signalAll();
             tellIfRoom();
         } finally {
             lock.unlock();
@@ -496,14 +424,12 @@ final class PutHandler implements StreamObserver<PutFrames> {
         }
     }
 
-    private boolean released;
-
     private void release() {
         if (use != null && !released) {
+            chargeUnsynced(-unsyncedBytes);
             released = true;
-            giveRoom(roomTaken);
             use.close();
-            streams.give(peer);
+            budget.release(Resource.WRITE_STREAMS, 1);
         }
     }
 }

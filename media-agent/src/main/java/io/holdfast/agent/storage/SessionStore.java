@@ -6,7 +6,7 @@ import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.Filler;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
-import io.holdfast.chunk.Payer;
+import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.ShareProof;
 import io.holdfast.chunk.gc.FrameSet;
 import java.io.IOException;
@@ -59,9 +59,6 @@ interface SessionStore {
     /** Says what will be read next. */
     default void ahead(Collection<ChunkId> ids) throws IOException {}
 
-    /** Called before a client is answered what it has read; see {@link ClientView.Frames#blur}. */
-    default void blur() {}
-
     private static boolean isShared(ClientView.Frames frames, ChunkId id) {
         int number = frames.find(id);
         return number >= 0 && frames.kind(number) != FrameKind.DATA;
@@ -84,9 +81,7 @@ interface SessionStore {
 
             @Override
             public int append(byte[] frame, int offset, int length) throws IOException {
-                if (Filler.is(Frame.parse(frame, offset, length))) {
-                    store.passOver(frame, offset, length);
-                } else {
+                if (!Filler.is(Frame.parse(frame, offset, length))) {
                     var _ = store.append(session, frame, offset, length);
                 }
                 return -1;
@@ -126,17 +121,17 @@ interface SessionStore {
      *
      * @param pieces that its ticket names
      * @param content false where their manifests are enough
-     * @param payer at whose cost the store keeps what it fetches for it
+     * @param budget pays for what the store fetches for it, and keeps
      */
     static SessionStore reading(
             ChunkStore store,
             UUID session,
             List<ChunkId> pieces,
             boolean content,
-            Payer payer,
+            Mender.Budget budget,
             Optional<ClientView.InPool> pool) {
         return new OfClient(
-                new Discreet(store.mendedFrames(session, payer)),
+                new Discreet(store.mendedFrames(session, budget)),
                 pieces,
                 new UUID(0, 0),
                 List.of(),
@@ -159,9 +154,10 @@ interface SessionStore {
             UUID client,
             List<ChunkId> pieces,
             Predicate<ChunkId> seen,
+            Mender.Budget budget,
             Optional<ClientView.InPool> pool) {
         return new OfClient(
-                new Discreet(store.mendedFrames(session, Payer.ANYBODY)),
+                new Discreet(store.mendedFrames(session, budget)),
                 List.of(),
                 client,
                 pieces,
@@ -299,11 +295,6 @@ interface SessionStore {
         @Override
         public boolean isShared(ChunkId id) {
             return SessionStore.isShared(frames, id);
-        }
-
-        @Override
-        public void blur() {
-            frames.blur();
         }
 
         @Override

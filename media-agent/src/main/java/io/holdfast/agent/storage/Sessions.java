@@ -1,26 +1,22 @@
 package io.holdfast.agent.storage;
 
 import com.google.protobuf.ByteString;
-import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.agent.storage.ClientBudget.Exclusive;
+import io.holdfast.agent.storage.ClientBudget.Resource;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.Tickets;
 import io.holdfast.agent.wire.Wire;
-import io.holdfast.chunk.ChunkStore;
-import io.holdfast.standard.PolicyResource;
-import java.security.SecureRandom;
-import java.time.Duration;
-import java.time.Instant;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,13 +26,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The open sessions of a storage, bounded in number, in idle time, and in the memory of each client's. Thread-safe. */
+/** The open sessions of a storage, and what their jobs have sent. Thread-safe. */
 final class Sessions {
     /** One session; {@link #close} ends one use of it. */
     static final class Session {
@@ -51,19 +46,15 @@ final class Sessions {
         /** The store, as far as this session may use it. */
         final SessionStore store;
 
-        /** When its peer is answered. */
-        final AnswerTimes times;
-
         private final Spent spent;
-        final Share share;
-        private final Duration lock;
+        final ClientBudget budget;
         private final AtomicInteger uses = new AtomicInteger();
         private final long since;
         private volatile long lastUse;
         private volatile boolean ended;
 
-        /** Its memory when that of its client was last added up. */
-        private volatile long weighed;
+        /** The memory that its budget is charged with. */
+        private final AtomicLong charged = new AtomicLong();
 
         private Session(
                 PeerIdentity peer,
@@ -71,8 +62,7 @@ final class Sessions {
                 UUID operation,
                 TicketBody ticket,
                 Spent spent,
-                Share share,
-                AnswerTimes times,
+                ClientBudget budget,
                 Opening opening,
                 long now) {
             this.peer = peer;
@@ -80,22 +70,21 @@ final class Sessions {
             this.operation = operation;
             this.ticket = ticket;
             this.spent = spent;
-            this.share = share;
-            this.lock = PolicyResource.lock(ticket.getFields().getOptionalMap());
-            this.times = times;
+            this.budget = budget;
+
             this.store = opening.open(id, purpose, ticket);
             this.since = now;
             this.lastUse = now;
         }
 
         /**
-         * Counts what is sent.
+         * Counts what is sent against the job's quota.
          *
          * @param bytes what the frames count for
          * @param frameBytes how long they are
          * @throws io.grpc.StatusRuntimeException REFUSED for more than it may
          */
-        void send(int frames, long bytes, long frameBytes) {
+        void send(long bytes, long frameBytes) {
             if (purpose != Purpose.BACKUP) {
                 return;
             }
@@ -109,37 +98,6 @@ final class Sessions {
                                 + ". Raise its --quota, or back up less");
             }
             spent.frameBytes.addAndGet(frameBytes);
-            share.sent(frames, bytes);
-        }
-
-        /**
-         * Notes that the job was refused for want of room. It stays so: who could find where refusals begin, before and after
-         * a frame, would know whether that was new.
-         */
-        void noRoom(String why) {
-            spent.noRoom = why;
-        }
-
-        /** Why the job was refused for want of room; empty while it was not. */
-        Optional<String> noRoom() {
-            return Optional.ofNullable(spent.noRoom);
-        }
-
-        /** Free bytes that the client must leave on the disk. */
-        long leaves(ChunkStore.Usage usage) {
-            return share.leavesBytes(usage, lock, spent.margin);
-        }
-
-        /** The same for having a lock and no quota; else 0. */
-        long leavesUnbounded(ChunkStore.Usage usage) {
-            return ticket.getNoQuota() && !lock.isZero()
-                    ? share.leavesUnbounded(usage, spent.margin)
-                    : 0;
-        }
-
-        /** Chunks that the client must leave room for in the store's index. */
-        long leavesFrames(ChunkStore.Usage usage) {
-            return share.leavesFrames(usage, spent.margin);
         }
 
         /**
@@ -157,6 +115,11 @@ final class Sessions {
             }
         }
 
+        /** Answers a question that may read millions of nodes; a client has one such under way. */
+        <B> B walk(StorageService.Call<B> question) throws IOException {
+            return budget.exclusively(Exclusive.WALK, question);
+        }
+
         /** True after it was closed or expired: nothing may be appended for it. */
         boolean ended() {
             return ended;
@@ -171,20 +134,11 @@ final class Sessions {
         final AtomicLong bytes = new AtomicLong();
         final AtomicLong frameBytes = new AtomicLong();
         final AtomicInteger commits = new AtomicInteger();
-        final Resent resent = new Resent();
         volatile long lastUse;
         volatile boolean over;
 
         /** Not the same as over: its agent can keep it open, so what it has used stays remembered. */
         volatile boolean barred;
-
-        volatile @Nullable String noRoom;
-
-        /**
-         * From 0 to 1, and secret: how much of a hundredth more the job must leave free. Else two jobs that find where refusals
-         * begin would tell, to the byte, what a guess between them has taken.
-         */
-        final double margin = (RANDOM.nextDouble() + RANDOM.nextDouble()) / 2;
 
         Spent(UUID job, long now) {
             this.job = job;
@@ -252,27 +206,18 @@ final class Sessions {
     private static final int LIGHT = 256;
 
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
-    private static final SecureRandom RANDOM = new SecureRandom();
     private static final int RELEASES = 2;
     private static final UUID NO_OPERATION = new UUID(0, 0);
 
     private final Map<UUID, Session> open = new ConcurrentHashMap<>();
     private final Map<UUID, Spent> jobs = new ConcurrentHashMap<>();
-    private final Map<String, AnswerTimes> times = new ConcurrentHashMap<>();
-    private final Slots slots;
     private final long idleNanos;
     private final LongSupplier nanoClock;
     private final Opening opening;
     private final Consumer<UUID> release;
     private final Alarms alarms;
 
-    final Shares shares;
-
-    /** Memory for the sessions of one client. A test sets less. */
-    volatile long clientBytes = Runtime.getRuntime().maxMemory() / 8;
-
-    /** When a new agent is answered. A test counts the waits. */
-    volatile Supplier<AnswerTimes> agentTimes = AnswerTimes::hidden;
+    final ClientBudgets budgets;
 
     /** Sessions that ended lately. */
     private final Map<UUID, Ended> ended = new ConcurrentHashMap<>();
@@ -295,19 +240,18 @@ final class Sessions {
 
     /** With none open. */
     Sessions(
-            Slots slots,
+            ClientBudgets budgets,
             long idleNanos,
             LongSupplier nanoClock,
             Opening opening,
             Consumer<UUID> release,
             Alarms alarms) {
         this.alarms = alarms;
-        this.slots = slots;
+        this.budgets = budgets;
         this.idleNanos = idleNanos;
         this.nanoClock = nanoClock;
         this.opening = opening;
         this.release = release;
-        this.shares = new Shares(nanoClock, Instant.now());
     }
 
     /** Opens one; the same operation of the same peer gets the same one again. */
@@ -340,13 +284,12 @@ final class Sessions {
                     "Job " + spent.job + " has opened " + MAX_OPENED + " sessions",
                     "Order the job again");
         }
-        try {
-            slots.take(peer);
-        } catch (StatusRuntimeException full) {
+        ClientBudget budget = budgets.of(peer);
+        if (!budget.allows(Resource.SESSIONS, 1) || open.size() >= budgets.limits.sessions()) {
             expire();
             tellOfHoarding(peer, spent);
-            slots.take(peer);
         }
+        budget.acquire(Resource.SESSIONS, 1);
         Session session;
         try {
             session =
@@ -356,12 +299,11 @@ final class Sessions {
                             operation,
                             ticket,
                             spent,
-                            shares.of(peer.id()),
-                            times(peer),
+                            budget,
                             opening,
                             nanoClock.getAsLong());
         } catch (RuntimeException e) {
-            slots.give(peer);
+            budget.release(Resource.SESSIONS, 1);
             throw e;
         }
         open.put(session.id, session);
@@ -372,29 +314,12 @@ final class Sessions {
     /** An honest agent has one session for a job, and leaves one behind when it is cut off. */
     private void tellOfHoarding(PeerIdentity peer, Spent job) {
         long held = open.values().stream().filter(session -> session.spent == job).count();
-        if (held >= slots.each()) {
+        if (held >= budgets.limits.perClient(Resource.SESSIONS)) {
             alarms.raise(
                     peer.uri(),
                     Alarms.TICKET,
                     "Job " + job.job + " keeps " + held + " sessions open, and asks for more");
         }
-    }
-
-    /** Told of each frame that a client has sent, by its number in the store. Names one that keeps the disk busy with the same ones. */
-    void took(Session session, int frame, int bytes) {
-        if (session.spent.resent.isTooMuchWith(frame, bytes)) {
-            alarms.raise(
-                    session.peer.uri(),
-                    Alarms.BUSY,
-                    "Job %s sends the same chunks again and again, which slows all others. End it: holdfast jobs %1$s --cancel"
-                            .formatted(session.spent.job));
-        }
-    }
-
-    private AnswerTimes times(PeerIdentity peer) {
-        return peer.role().equals(PeerIdentity.AGENT)
-                ? times.computeIfAbsent(peer.id(), _ -> agentTimes.get())
-                : AnswerTimes.atOnce();
     }
 
     private Spent spent(UUID id) {
@@ -444,7 +369,6 @@ final class Sessions {
     synchronized List<Long> endJobs(Collection<UUID> over) {
         for (UUID job : over) {
             spent(job).over = true;
-            spent(job).resent.forget();
         }
         open.values().stream().filter(session -> session.spent.over).toList().forEach(this::end);
         return over.stream().map(job -> spent(job).frameBytes.get()).toList();
@@ -504,38 +428,39 @@ final class Sessions {
     }
 
     /**
-     * Told when a session may have grown. A client chooses its pieces, and how many sessions walk them; so where these take
-     * too much together, some are ended: first those that nobody uses, then the youngest. Never a light one.
+     * Charges a session's budget with the memory that it has taken since. A client chooses its pieces, and how many sessions walk
+     * them; so beyond its budget some are ended: first those that nobody uses, then the youngest. Never a light one.
      */
     void weigh(Session grown) {
-        long light = clientBytes / LIGHT;
+        ClientBudget budget = grown.budget;
+        long light = budget.limit(Resource.MEMORY) / LIGHT;
+        long charged = grown.charged.get();
         long bytes = grown.store.bytes();
-        if (bytes - grown.weighed < light) {
+        if (bytes - charged < light || !grown.charged.compareAndSet(charged, bytes)) {
             return;
         }
-        grown.weighed = bytes;
-        record Heavy(Session session, long bytes, boolean used, long rank) {}
+        budget.charge(Resource.MEMORY, bytes - charged);
+        if (grown.ended) {
+            releaseMemory(grown); // it may have ended before this charge
+        }
+        record Heavy(Session session, boolean used, long rank) {}
         List<Heavy> heavy = new ArrayList<>();
         for (Session session : open.values()) {
-            long takes = session.store.bytes();
-            if (session.peer.equals(grown.peer) && takes >= light) {
+            if (session.peer.equals(grown.peer) && session.charged.get() > 0) {
                 boolean used = session.uses.get() > 0;
-                heavy.add(new Heavy(session, takes, used, used ? -session.since : session.lastUse));
+                heavy.add(new Heavy(session, used, used ? -session.since : session.lastUse));
             }
         }
         heavy.sort(Comparator.comparing(Heavy::used).thenComparingLong(Heavy::rank));
-        long all = heavy.stream().mapToLong(Heavy::bytes).sum();
-        for (int i = 0; i < heavy.size() - ALWAYS_KEPT && all > clientBytes; i++) {
+        for (int i = 0; i < heavy.size() - ALWAYS_KEPT && !budget.allows(Resource.MEMORY, 0); i++) {
             Session session = heavy.get(i).session();
             log.warn(
-                    "A session of job {} is ended: those of {} take {} bytes of memory, and may take {}. Run fewer of its"
-                            + " jobs at once, or give this server more memory (-Xmx)",
+                    "A session of job {} of {} is ended. {}",
                     session.spent.job,
                     session.peer,
-                    all,
-                    clientBytes);
+                    budget.refusal(Resource.MEMORY));
+            budgets.countRefusal(Resource.MEMORY);
             end(session);
-            all -= heavy.get(i).bytes();
         }
     }
 
@@ -599,10 +524,15 @@ final class Sessions {
         return open.size();
     }
 
+    private static void releaseMemory(Session session) {
+        session.budget.release(Resource.MEMORY, session.charged.getAndSet(0));
+    }
+
     private void end(Session session) {
         session.ended = true;
         if (open.remove(session.id, session)) {
-            slots.give(session.peer);
+            session.budget.release(Resource.SESSIONS, 1);
+            releaseMemory(session);
             session.store.forget(session.id);
             ended.put(session.id, new Ended(session.uses, RELEASES));
             release.accept(session.id);

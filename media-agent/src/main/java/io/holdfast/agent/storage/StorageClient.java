@@ -381,12 +381,8 @@ public final class StorageClient implements Storage {
                     reply.getFreeBytes(),
                     reply.getDiskBytes(),
                     reply.getRoomBytes(),
-                    reply.hasSpareBytes() ? reply.getSpareBytes() : Long.MAX_VALUE,
-                    reply.hasSpareFrames() ? reply.getSpareFrames() : Long.MAX_VALUE,
                     reply.hasFreeFrames() ? reply.getFreeFrames() : Long.MAX_VALUE,
-                    reply.getUsualDayBytes(),
-                    reply.getSentLatelyMap(),
-                    reply.getBucketDiskBytes(),
+                    1,
                     new LogPosition(reply.getEndPack(), reply.getEndOffset()));
         } catch (FormatException e) {
             throw new RemoteException.Unknown("The storage's answer is malformed", e);

@@ -1,19 +1,20 @@
 package io.holdfast.agent.storage;
 
+import io.holdfast.agent.storage.ClientBudget.Resource;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 
 /**
- * The bounds of a storage service.
+ * How much a storage has of each {@link Resource}.
  *
  * @param sessions open sessions; one more is answered UNAVAILABLE
  * @param sessionIdle after which an unused session is closed and its pins go
  * @param putStreams streams of frames at once, each with one request of up to 8 MiB in memory
  * @param readStreams streams of reads at once
  * @param calls that are no streams at once
- * @param unsyncedBytes written and not yet acknowledged: of one client in all its streams, and of each stream of a
- *     node. More frames wait
- * @param clients that it takes to use all of this up: each has that part of the sessions, streams and
- *     calls, and at least one
+ * @param unsyncedBytes written and not yet acknowledged; more frames wait
+ * @param memoryBytes of heap, for what sessions know of the store
+ * @param clients how many it takes to use all of a resource: each may have that part
  */
 public record StorageLimits(
         int sessions,
@@ -21,20 +22,52 @@ public record StorageLimits(
         int putStreams,
         int readStreams,
         int calls,
-        int unsyncedBytes,
+        long unsyncedBytes,
+        long memoryBytes,
         int clients) {
     /** For a storage process with a heap of 512 MiB. */
     public static final StorageLimits DEFAULT =
-            new StorageLimits(256, Duration.ofMinutes(30), 32, 64, 256, 64 << 20, 4);
+            new StorageLimits(
+                    256,
+                    Duration.ofMinutes(30),
+                    32,
+                    64,
+                    256,
+                    256 << 20,
+                    Runtime.getRuntime().maxMemory() / 2,
+                    4);
+
+    /** The server time that a client may use in one go. */
+    private static final long BURST_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     /** The same with another {@code sessionIdle}. */
     public StorageLimits sessionIdle(Duration other) {
         return new StorageLimits(
-                sessions, other, putStreams, readStreams, calls, unsyncedBytes, clients);
+                sessions,
+                other,
+                putStreams,
+                readStreams,
+                calls,
+                unsyncedBytes,
+                memoryBytes,
+                clients);
     }
 
-    /** The part of one client. */
-    int each(int all) {
-        return Math.max(1, all / clients);
+    long total(Resource resource) {
+        return switch (resource) {
+            case SESSIONS -> sessions;
+            case WRITE_STREAMS -> putStreams;
+            case READ_STREAMS -> readStreams;
+            case CALLS -> calls;
+            case MEMORY -> memoryBytes;
+            case UNSYNCED_BYTES -> unsyncedBytes;
+            case SERVER_TIME -> clients * BURST_NANOS;
+            case STORED_BYTES, INDEX_ENTRIES ->
+                    throw new IllegalArgumentException(resource + " has no fixed limit");
+        };
+    }
+
+    long perClient(Resource resource) {
+        return Math.max(1, total(resource) / clients);
     }
 }

@@ -35,6 +35,8 @@ import io.holdfast.agent.proto.v1.StorageGrpc;
 import io.holdfast.agent.proto.v1.StoreStatusReply;
 import io.holdfast.agent.proto.v1.StoreStatusRequest;
 import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.agent.storage.ClientBudget.Exclusive;
+import io.holdfast.agent.storage.ClientBudget.Resource;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.agent.wire.ContextCheck;
@@ -57,9 +59,7 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.BitSet;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -89,8 +89,7 @@ import java.util.function.Supplier;
  * <tr><td>ProveShare</td><td>storage of the same pool</td><td>served; refused when it is to keep</td></tr>
  * </table>
  *
- * Whose higher epoch is obeyed: {@link ContextCheck}. Each client has a part of the sessions, streams and
- * calls ({@link StorageLimits}), and of the time ({@link Efforts}).
+ * Whose higher epoch is obeyed: {@link ContextCheck}. What each client may take: {@link ClientBudget}.
  */
 public final class StorageService implements BindableService, JobSessions, AutoCloseable {
     /** The roles to serve this to. */
@@ -121,12 +120,9 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private final Tickets tickets;
     private final Alarms alarms;
     final Sessions sessions;
-    private final Slots putStreams;
-    private final Slots readStreams;
-    private final Slots calls;
     private final Commits commits;
-    private final Efforts efforts;
-    private final Turns reading = new Turns();
+    private final ClientBudgets budgets;
+    private final ServerTime time;
     final BufferPool buffers;
     private final ScheduledExecutorService sweeper;
     private volatile Runnable save = () -> {};
@@ -200,10 +196,16 @@ public final class StorageService implements BindableService, JobSessions, AutoC
 
         this.check = new ContextCheck(tls.identity().cluster(), guard, alarms, namespace);
         this.tickets = new Tickets(tls, check, namespace, alarms, InstantSource.system());
+        this.budgets =
+                new ClientBudgets(
+                        limits,
+                        resource -> Space.of(store.usage(), resource),
+                        nanoClock,
+                        Instant.now());
+        this.time = new ServerTime(budgets, alarms, LockSupport::parkNanos);
         this.sessions =
                 new Sessions(
-                        new Slots(
-                                "open sessions", limits.sessions(), limits.each(limits.sessions())),
+                        budgets,
                         limits.sessionIdle().toNanos(),
                         nanoClock,
                         this::begin,
@@ -212,17 +214,6 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         this.commits =
                 new Commits(
                         tls.identity().id(), store::pooling, check, sessions, alarms, nanoClock);
-        this.putStreams =
-                new Slots(
-                        "streams of frames", limits.putStreams(), limits.each(limits.putStreams()));
-        this.readStreams =
-                new Slots(
-                        "streams of reads",
-                        limits.readStreams(),
-                        limits.each(limits.readStreams()));
-        this.calls = new Slots("calls", limits.calls(), limits.each(limits.calls()));
-        this.efforts =
-                new Efforts(alarms, limits.unsyncedBytes(), nanoClock, LockSupport::parkNanos);
         this.buffers = new BufferPool(limits.putStreams());
         this.sweeper =
                 Executors.newSingleThreadScheduledExecutor(
@@ -237,15 +228,15 @@ public final class StorageService implements BindableService, JobSessions, AutoC
 
     /** Keeps in a file what clients and jobs have sent, and begins with what that says; before it is served. */
     public void remembersIn(Path file) {
-        SentFile sent = new SentFile(file, sessions);
+        BudgetFile sent = new BudgetFile(file, sessions);
         sent.load();
-        sessions.shares.look();
+        budgets.recount();
         save = sent::save;
     }
 
     /** Adds up what was sent, and keeps it; a thread of this service does so by itself. */
     void count() {
-        sessions.shares.look();
+        budgets.recount();
         save.run();
     }
 
@@ -277,14 +268,9 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         return sessions.count(session -> Commits.writes(session.purpose, session.ticket));
     }
 
-    /** What a client has sent to this store. What is fetched for it counts, too. */
-    public Share share(UUID client) {
-        return sessions.shares.of(client.toString());
-    }
-
-    /** The same of all clients. */
-    public Shares shares() {
-        return sessions.shares;
+    /** What each client may take of this storage. What is fetched for a client counts, too. */
+    public ClientBudgets budgets() {
+        return budgets;
     }
 
     /** Open sessions now. */
@@ -322,8 +308,6 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                 check,
                 sessions,
                 alarms,
-                putStreams,
-                efforts.of(PeerIdentity.current()),
                 PeerIdentity.current(),
                 (ServerCallStreamObserver<PutReply>) replies);
     }
@@ -338,11 +322,12 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                 replies,
                 () -> {
                     PeerIdentity peer = PeerIdentity.current();
-                    calls.take(peer);
+                    ClientBudget budget = budgets.of(peer);
+                    budget.acquire(Resource.CALLS, 1);
                     try {
-                        return efforts.of(peer).counted(call);
+                        return time.charged(peer, call);
                     } finally {
-                        calls.give(peer);
+                        budget.release(Resource.CALLS, 1);
                     }
                 });
     }
@@ -377,20 +362,13 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                                         request.getSession(), PeerIdentity.current(), BACKUPS)) {
                             List<ChunkId> pieces =
                                     Wire.chunkIds(request.getPieces(), Tickets.MAX_PIECES);
-                            return commits.lookUp(
-                                    use.session(),
-                                    pieces.size(),
-                                    () ->
-                                            KnowReply.newBuilder()
-                                                    .setKnown(
-                                                            Wire.bytes(
-                                                                    commits.know(
-                                                                            use.session(),
-                                                                            pieces,
-                                                                            request
-                                                                                    .getAbsentList()),
-                                                                    pieces.size()))
-                                                    .build());
+                            Sessions.Session session = use.session();
+                            BitSet known =
+                                    session.walk(() ->
+                                            commits.know(session, pieces, request.getAbsentList()));
+                            return KnowReply.newBuilder()
+                                    .setKnown(Wire.bytes(known, pieces.size()))
+                                    .build();
                         }
                     });
         }
@@ -405,8 +383,8 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                                 sessions.use(
                                         request.getSession(), PeerIdentity.current(), WRITING)) {
                             List<ChunkId> ids = Wire.chunkIds(request.getIds(), MAX_HAVE_IDS);
-                            return commits.inTurn(
-                                    use.session(), _ -> StorageService.have(use.session(), ids));
+                            return use.session()
+                                    .walk(() -> StorageService.have(use.session(), ids));
                         }
                     });
         }
@@ -428,10 +406,8 @@ public final class StorageService implements BindableService, JobSessions, AutoC
             return new ReadHandler(
                     check,
                     sessions,
-                    readStreams,
-                    efforts.of(PeerIdentity.current()),
+                    time,
                     PeerIdentity.current(),
-                    store.hasBucket() ? AnswerTimes.Source.BUCKET : AnswerTimes.Source.DISK,
                     (ServerCallStreamObserver<ReadReply>) replies);
         }
 
@@ -483,24 +459,15 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         PeerIdentity.currentIn(LISTERS, "the state of a store");
                         ChunkStore.Usage usage = store.usage();
                         LogPosition end = store.durableEnd();
-                        StoreStatusReply.Builder reply = StoreStatusReply.newBuilder();
-                        if (store.pooling().isPooled()) {
-                            reply.setSpareBytes(Share.spareBytes(usage))
-                                    .setSpareFrames(Share.spareFrames(usage));
-                        }
-                        for (Shares.Sender sender : sessions.shares.most()) {
-                            reply.putSentLately(sender.client(), sender.lately());
-                        }
-                        return reply.setStoreIncarnation(Wire.bytes(store.incarnation()))
+                        return StoreStatusReply.newBuilder()
+                                .setStoreIncarnation(Wire.bytes(store.incarnation()))
                                 .setFrames(usage.frames())
                                 .setFreeFrames(usage.freeFrames())
                                 .setFrameBytes(usage.frameBytes())
                                 .setPacks(usage.packs())
                                 .setFreeBytes(usage.freeBytes())
                                 .setDiskBytes(usage.diskBytes())
-                                .setBucketDiskBytes(store.hasBucket() ? usage.diskBytes() : 0)
                                 .setRoomBytes(usage.roomBytes())
-                                .setUsualDayBytes(sessions.shares.usualDay())
                                 .setEndPack(end.pack())
                                 .setEndOffset(end.offset())
                                 .build();
@@ -514,13 +481,9 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                 HaveReply.newBuilder().setMissing(Wire.bytes(missing, ids.size()));
         if (!session.ticket.getPool().isEmpty()) {
             BitSet shared = new BitSet();
-            // Each once, or the times of the looks for a guess would add up.
-            Map<ChunkId, Boolean> known = new HashMap<>();
+
             for (int i = 0; i < ids.size(); i++) {
-                shared.set(
-                        i,
-                        !missing.get(i)
-                                && known.computeIfAbsent(ids.get(i), session.store::isShared));
+                shared.set(i, !missing.get(i) && session.store.isShared(ids.get(i)));
             }
             reply.setShared(Wire.bytes(shared, ids.size()));
         }
@@ -540,13 +503,14 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                             session,
                             pieces,
                             !ticket.getNamesOnly(),
-                            sessions.shares.of(ticket.getAgent()),
+                            budgets.of(ticket.getAgent()),
                             pooled
                                     ? Optional.of(
                                             new ClientView.InPool(
                                                     _ -> true,
                                                     _ -> !ticket.getNamesOnly(),
-                                                    reading.of(ticket.getAgent())))
+                                                    budgets.of(ticket.getAgent())
+                                                            .lock(Exclusive.POOL_READ)))
                                     : Optional.empty());
             default -> {
                 // Not the ticket's own time: a client gets a new ticket whenever it hangs up.
@@ -560,6 +524,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         Wire.uuid(ticket.getClient(), "client id"),
                         pieces,
                         sight.pieces(),
+                        budgets.of(ticket.getAgent()),
                         pooled ? Optional.of(inPool(ticket, sight)) : Optional.empty());
             }
         };
@@ -571,7 +536,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                 piece -> piece.part() || !ticket.getJob().equals(Wire.bytes(piece.job())),
                 sight.chunks(),
                 sight.standIn(),
-                reading.of(ticket.getAgent()));
+                budgets.of(ticket.getAgent()).lock(Exclusive.POOL_READ));
     }
 
     private OpenSessionReply open(OpenSessionRequest request) {

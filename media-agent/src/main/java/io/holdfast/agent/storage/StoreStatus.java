@@ -1,7 +1,6 @@
 package io.holdfast.agent.storage;
 
 import io.holdfast.chunk.LogPosition;
-import java.util.Map;
 import java.util.UUID;
 
 /**
@@ -14,12 +13,8 @@ import java.util.UUID;
  * @param freeBytes of the file system below
  * @param diskBytes all of that file system; 0 where an older program does not tell
  * @param roomBytes of the free bytes, those that the other site's storage may fill
- * @param spareBytes what each member of a pool has beyond the room that any client must leave; no bound where there is no pool
- * @param spareFrames the same of its index
  * @param freeFrames that clients may still add to its index; no bound where an older program does not tell
- * @param usualDayBytes what its clients send on a usual day; 0 where that is not known
- * @param sentLately bytes within two days, by client id, of the few that have sent it most
- * @param bucketDiskBytes the smallest disk that has a bucket behind it; 0 where there is none
+ * @param members of a pool that have answered; 1 for a single store
  * @param end of the durable log
  */
 public record StoreStatus(
@@ -30,10 +25,6 @@ public record StoreStatus(
         long freeBytes,
         long diskBytes,
         long roomBytes,
-        long spareBytes,
-        long spareFrames,
         long freeFrames,
-        long usualDayBytes,
-        Map<String, Long> sentLately,
-        long bucketDiskBytes,
+        int members,
         LogPosition end) {}

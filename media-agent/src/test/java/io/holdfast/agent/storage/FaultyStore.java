@@ -12,7 +12,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** A store that fails when told to. */
 final class FaultyStore implements ChunkStore {
-    volatile boolean hasBucket;
 
     interface Fault {
         void strike() throws IOException;
@@ -110,11 +109,6 @@ final class FaultyStore implements ChunkStore {
     @Override
     public List<Tailed> tail(LogPosition from, int maxFrames) throws IOException {
         return inner.tail(from, maxFrames);
-    }
-
-    @Override
-    public boolean hasBucket() {
-        return hasBucket;
     }
 
     @Override

@@ -28,6 +28,7 @@ import io.holdfast.agent.proto.v1.ReadRequest;
 import io.holdfast.agent.proto.v1.StorageGrpc;
 import io.holdfast.agent.proto.v1.Ticket;
 import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.agent.storage.ClientBudget.Resource;
 import io.holdfast.agent.tls.GrpcServerHost;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
@@ -43,18 +44,15 @@ import io.holdfast.chunk.Sealer;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.standard.Epoch;
-import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -63,7 +61,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -81,13 +78,12 @@ class StolenAgentTest extends StorageContract {
     /** Two clients use it up. */
     @Override
     StorageLimits limits() {
-        return new StorageLimits(8, Duration.ofMinutes(5), 4, 4, 16, 1 << 20, 2);
+        return new StorageLimits(8, Duration.ofMinutes(5), 4, 4, 16, 2 << 20, 2 * 14_000, 2);
     }
 
     /** One ticket opens many sessions, and each keeps bits for the frames that it knows: 4 kB here. */
     @Test
     void hisSessionsHaveOneBoundOfMemory() throws Exception {
-        service.sessions.clientBytes = 14_000;
         List<byte[]> frames = IntStream.range(0, 600).mapToObj(i -> TestFrames.data(i, 8)).toList();
         List<ChunkId> some = List.of(TestFrames.id(frames.getFirst()));
         StorageSession victims = backup(agent(), 2);
@@ -107,9 +103,12 @@ class StolenAgentTest extends StorageContract {
         assertThat(evil.missing(his.getLast(), some).isEmpty()).isTrue();
         assertThat(agent().missing(victims, some).isEmpty()).isTrue();
 
-        service.sessions.clientBytes = 1_000;
-        putAll(evil, evil.openSession(new UUID(8, 1), OUTPUT, Purpose.BACKUP, ticket), frames);
-        assertThat(service.openSessions()).as("two go on, however heavy").isEqualTo(1 + 2);
+        assertThat(service.budgets().refusals()).containsEntry(Resource.MEMORY, 3L);
+
+        for (StorageSession session : his.subList(3, 6)) {
+            evil.closeSession(session);
+        }
+        assertThat(service.budgets().of("evil").used(Resource.MEMORY)).isZero();
     }
 
     /** A piece of agent evil, in a store of which each read takes ten seconds. */
@@ -154,7 +153,7 @@ class StolenAgentTest extends StorageContract {
         TestFrames.Piece piece = onASlowDisk();
         StorageClient evil = evil();
         StorageSession session = open(naming(piece, backupTicket(1, "evil")));
-        for (int i = 0; i < 40; i++) {
+        for (int i = 0; i < 70; i++) {
             var _ = evil.read(session, TestFrames.id(piece.header()));
         }
         assertAlarm("busy");
@@ -165,7 +164,7 @@ class StolenAgentTest extends StorageContract {
         TestFrames.Piece piece = onASlowDisk();
         StorageClient evil = evil();
         Ticket ticket = sign(naming(piece, backupTicket(1, "evil")));
-        for (int i = 0; i < 12; i++) {
+        for (int i = 0; i < 24; i++) {
             StorageSession session =
                     evil.openSession(new UUID(8, 1), OUTPUT, Purpose.BACKUP, ticket);
             assertThat(evil.missing(session, piece.belowIds()).isEmpty()).isTrue();
@@ -175,7 +174,7 @@ class StolenAgentTest extends StorageContract {
     }
 
     @Test
-    void aRestoreMayTakeAnyTimeUnlessItThrowsAwayWhatWasRead() throws Exception {
+    void aRestoreMayTakeAnyTime() throws Exception {
         TestFrames.Piece piece = onASlowDisk();
         ChunkId header = TestFrames.id(piece.header());
         StorageClient evil = evil();
@@ -186,39 +185,10 @@ class StolenAgentTest extends StorageContract {
                         INPUT,
                         Purpose.RESTORE,
                         sign(naming(piece, ticket(job, "evil", Purpose.RESTORE))));
-        for (int i = 0; i < 40; i++) {
+        for (int i = 0; i < 70; i++) {
             var _ = evil.read(session, header);
         }
         assertThat(alarms.alarms()).isEmpty();
-
-        var channel = channel(PeerIdentity.AGENT, "evil");
-        ReadRequest request =
-                ReadRequest.newBuilder()
-                        .setContext(Wire.contexts(PKI.cluster, epoch::get).get())
-                        .setSession(Wire.bytes(session.id()))
-                        .setIds(Wire.bytes(List.of(header)))
-                        .build();
-        for (int i = 0; i < 500 && alarms.alarms().isEmpty(); i++) {
-            var answered = new CompletableFuture<Void>();
-            var call = channel.newCall(StorageGrpc.getReadMethod(), CallOptions.DEFAULT);
-            call.start(
-                    new ClientCall.Listener<>() {
-                        @Override
-                        public void onHeaders(Metadata headers) {
-                            answered.complete(null);
-                        }
-
-                        @Override
-                        public void onClose(Status status, Metadata trailers) {
-                            answered.complete(null);
-                        }
-                    },
-                    new Metadata());
-            call.sendMessage(request);
-            answered.join();
-            call.cancel("it has cost enough", null);
-        }
-        assertAlarm("busy");
     }
 
     /** Such as that memory outside the heap has run out, which ends no process. */
@@ -293,7 +263,8 @@ class StolenAgentTest extends StorageContract {
             answers.add(answer.join());
         }
         assertThat(answers).startsWith("served", "served");
-        assertThat(answers.subList(2, 6)).allMatch(answer -> answer.contains("which is its part"));
+        assertThat(answers.subList(2, 6))
+                .allMatch(answer -> answer.contains("No read streams left for this client"));
     }
 
     @Test
@@ -489,39 +460,24 @@ class StolenAgentTest extends StorageContract {
         store.freeFrames = 1;
         StorageSession another = open(backupTicket(1, "evil"));
         assertThat(refused(() -> putAll(evil, another, tiny), ErrorDetail.Code.FULL))
-                .hasMessageContaining("No room left for clients");
+                .hasMessageContaining("No space in the index left for this client");
     }
 
-    /** As many jobs and days as it has, the others find room. */
     @Test
-    void whoHasSentMuchLeavesTheLastQuarterToOthers() throws Exception {
-        store.freeFrames = 8 * Share.FEW_FRAMES;
+    void itLeavesOthersHalfOfTheLastTenthOfTheIndex() throws Exception {
         StorageClient evil = evil();
-        byte[] frame = TestFrames.data(1, 0);
-        List<byte[]> tiny = new ArrayList<>();
-        for (int i = 0; i < Share.FEW_FRAMES / 2 + 1; i++) {
-            byte[] another = frame.clone();
-            ByteBuffer.wrap(another).putInt(another.length - 4, i);
-            tiny.add(another);
+        StorageSession session = open(backupTicket(1, "evil"));
+        int taken = 0;
+        try {
+            for (; taken < 200; taken++) {
+                store.freeFrames = 200 - taken;
+                putAll(evil, session, List.of(TestFrames.data(taken, 8)));
+            }
+        } catch (RemoteException.Refused e) {
+            assertThat(e).hasMessageContaining("No space in the index left");
         }
-        long most = 1L << 40;
-        putAll(evil, open(backupTicket(1, "evil").setMaxBytes(most)), tiny);
-        StorageSession second =
-                evil.openSession(
-                        new UUID(8, 2),
-                        OUTPUT,
-                        Purpose.BACKUP,
-                        sign(backupTicket(2, "evil").setMaxBytes(most)));
-        store.freeFrames = Share.FEW_FRAMES / 8;
-        assertThat(refused(() -> putAll(evil, second, tiny), ErrorDetail.Code.FULL))
-                .hasMessageContaining("is kept for other clients");
-        StorageSession victims =
-                agent().openSession(
-                                new UUID(8, 3),
-                                OUTPUT,
-                                Purpose.BACKUP,
-                                sign(backupTicket(3, "c1")));
-        putAll(agent(), victims, List.of(TestFrames.data(2, 100_000)));
+        assertThat(taken).isEqualTo(189);
+        putAll(agent(), backup(agent(), 2), List.of(TestFrames.data(-1, 8)));
     }
 
     @Test
@@ -554,25 +510,6 @@ class StolenAgentTest extends StorageContract {
         service.end(List.of(Wire.uuid(backupTicket(1, "evil").getJob(), "job")));
         assertThat(refused(() -> open(backupTicket(1, "evil")), ErrorDetail.Code.REFUSED))
                 .hasMessageContaining("is over");
-    }
-
-    /** With as much free, some jobs are refused and others are not. */
-    @Test
-    void whereRefusalsBeginIsAnotherPlaceForEachJob() throws Exception {
-        store.freeBytes = 50_000 + 4_096 + 5_000;
-        StorageClient evil = evil();
-        Set<Boolean> taken = new HashSet<>();
-        for (int job = 1; job < 100 && taken.size() < 2; job++) {
-            StorageSession session = open(backupTicket(job, "evil"), new UUID(8, job));
-            try {
-                putAll(evil, session, List.of(TestFrames.data(job, 1_000)));
-                taken.add(true);
-            } catch (RemoteException.Refused e) {
-                taken.add(false);
-            }
-            evil.closeSession(session);
-        }
-        assertThat(taken).hasSize(2);
     }
 
     /** What it reads is pinned, and what is pinned after the end of a session would never be let go. */
@@ -666,87 +603,22 @@ class StolenAgentTest extends StorageContract {
         StorageClient node = client(PeerIdentity.NODE, "d1");
         putAll(node, node.replicate(new UUID(8, 9)), frames);
         store.freeBytes = 70_000;
-        // Where refusals begin is found once in a job: twice would tell what a guess has taken.
-        List<byte[]> guess = List.of(TestFrames.data(2, 1_000));
-        refused(() -> putAll(evil, session, guess), ErrorDetail.Code.FULL);
-        putAll(evil, open(backupTicket(2, "evil"), new UUID(8, 2)), guess);
+        putAll(evil, session, frames);
     }
 
+    /** An honest first backup that is larger than the flood does not change that. */
     @Test
-    void itsManifestsTakeAnEighthOfADiskThatHasABucket() throws Exception {
-        store.hasBucket = true;
+    void itLeavesOthersHalfOfTheLastTenthOfTheDisk() throws Exception {
         store.freeBytes = 1_000_000;
-        List<byte[]> frames = new ArrayList<>();
-        for (int i = 0; i < 30; i++) {
-            frames.add(TestFrames.data(i, 100));
-            frames.add(TestFrames.piece(i, 1, 100).node());
-        }
-        StorageClient evil = evil();
-        putAll(evil, open(backupTicket(1, "evil")), frames.subList(0, 50));
+        assertThat(sends(agent(), "c1", 120)).isTrue();
+        assertThat(sends(evil(), "evil", 200)).isFalse();
+        assertThat(store.freeBytes - 50_000).as("above the reserve").isBetween(50_000L, 56_000L);
+        assertThat(sends(evil(), "evil", 1)).isFalse();
+        assertThat(sends(agent(), "c1", 4)).isTrue();
+        assertThat(service.budgets().refusals()).containsEntry(Resource.STORED_BYTES, 2L);
 
-        StorageSession next = open(backupTicket(2, "evil"), new UUID(8, 2));
-        assertThat(refused(() -> putAll(evil, next, frames.subList(50, 60)), ErrorDetail.Code.FULL))
-                .hasMessageContaining("lists of files");
-        StorageClient victim = agent();
-        putAll(victim, backup(victim), frames.subList(50, 60));
-    }
-
-    @Test
-    void underALockItTakesHalfOfTheFreeRoomUnlessItHasAQuota() throws Exception {
-        IntFunction<TicketBody.Builder> locked =
-                job -> {
-                    TicketBody.Builder ticket = backupTicket(job, "evil");
-                    ticket.getFieldsBuilder().putOptional(PolicyResource.LOCK, "P30D");
-                    return ticket;
-                };
-        StorageClient evil = evil();
-        StorageSession session = open(locked.apply(1).setNoQuota(true));
-        store.freeBytes = 800_000;
-        putAll(evil, session, List.of(TestFrames.data(1, 380_000)));
-        store.freeBytes = 420_000;
-        List<byte[]> more = List.of(TestFrames.data(2, 30_000));
-
-        assertThat(refused(() -> putAll(evil, session, more), ErrorDetail.Code.FULL))
-                .hasMessageContaining("--quota");
-        putAll(evil, open(locked.apply(2), new UUID(8, 2)), more);
-        putAll(evil, open(backupTicket(3, "evil").setNoQuota(true), new UUID(8, 3)), more);
-    }
-
-    @Test
-    void itsNodesOfADayNameNoMoreChunksThanTheIndexHolds() throws Exception {
-        store.freeFrames = Share.FEW_STEPS;
-        List<ChunkId> few =
-                IntStream.range(0, 8192)
-                        .mapToObj(i -> TestFrames.id(TestFrames.data(i, 8)))
-                        .toList();
-        List<byte[]> wide;
-        try (Sealer sealer = new Sealer(TestFrames.KEYS)) {
-            wide = List.of(sealer.node(new byte[1], few).frame());
-        }
-        StorageClient evil = evil();
-        putAll(evil, open(backupTicket(1, "evil")), Collections.nCopies(120, wide.getFirst()));
-
-        StorageSession next = open(backupTicket(2, "evil"), new UUID(8, 2));
-        assertThat(refused(() -> putAll(evil, next, wide), ErrorDetail.Code.FULL))
-                .hasMessageContaining("name more chunks");
-        StorageClient victim = agent();
-        putAll(victim, backup(victim), wide);
-    }
-
-    /** Whatever it has stored, it is a day until the first of it can be deleted. */
-    @Test
-    void itLeavesOthersAsMuchOfTheDiskAsItTakes() throws Exception {
-        StorageSession session = open(backupTicket(2, "evil"), new UUID(8, 2));
-        StorageClient evil = evil();
-        store.freeBytes = 300_000;
-        putAll(evil, session, List.of(TestFrames.data(1, 90_000)));
-        store.freeBytes = 90_000;
-        List<byte[]> frames = List.of(TestFrames.data(2, 1_000));
-        refused(() -> putAll(evil, session, frames), ErrorDetail.Code.FULL);
-        StorageClient victim = agent();
-        putAll(victim, backup(victim), frames);
-        store.freeBytes = 120_000;
-        putAll(evil, open(backupTicket(3, "evil"), new UUID(8, 3)), frames);
+        store.freeBytes = 200_000;
+        assertThat(sends(evil(), "evil", 1)).as("once there is space again").isTrue();
     }
 
     /** One job, on a disk of 1 MB that keeps all. @return whether all of its frames of 5 kB were taken */
@@ -781,16 +653,13 @@ class StolenAgentTest extends StorageContract {
     void othersGoOnUntilHisFloodIsDeleted() throws Exception {
         StorageClient victim = agent();
         StorageClient evil = evil();
-        store.freeBytes = 560_000;
-        for (int day = 0; day < 15; day++) {
-            assertThat(sends(victim, "c1", 2)).isTrue();
-            aDayPasses();
-        }
+        store.freeBytes = 400_000;
         for (int day = 0; day < 2 + 9; day++) {
             if (day < 2) {
                 assertThat(sends(evil, "evil", 200)).isFalse();
             }
-            assertThat(sends(victim, "c1", 2)).as("day " + day).isTrue();
+            // A quarter of a percent of the disk a day, on average.
+            assertThat(sends(victim, "c1", day % 2)).as("day " + day).isTrue();
             aDayPasses();
         }
     }
@@ -803,15 +672,15 @@ class StolenAgentTest extends StorageContract {
         byte[] frame = TestFrames.data(1, 100_000);
         putAll(evil(), session, List.of(frame));
         service.end(List.of(new UUID(8, 2)));
-        assertThat(service.shares().refuses(store.freeBytes, 1_000_000)).isFalse();
-        store.freeBytes = 90_000;
+        assertThat(service.budgets().refuses(store.freeBytes, 1_000_000)).isFalse();
+        store.freeBytes = 52_000;
         refused(
                 () -> putAll(evil(), session, List.of(TestFrames.data(2, 1))),
                 ErrorDetail.Code.FULL);
-        assertThat(service.shares().refuses(store.freeBytes, 1_000_000)).isTrue();
-        List<Shares.Sender> most = service.shares().most();
-        assertThat(most).extracting(Shares.Sender::client).containsExactly("evil");
-        assertThat(service.shares().refuses(200_000, 1_000_000)).isFalse();
+        assertThat(service.budgets().refuses(store.freeBytes, 1_000_000)).isTrue();
+        List<ClientBudgets.Sender> most = service.budgets().most();
+        assertThat(most).extracting(ClientBudgets.Sender::client).containsExactly("evil");
+        assertThat(service.budgets().refuses(200_000, 1_000_000)).isFalse();
 
         stop();
         open.clear();
@@ -819,7 +688,7 @@ class StolenAgentTest extends StorageContract {
         start();
         service.remembersIn(sent);
 
-        assertThat(service.shares().most()).isEqualTo(most);
+        assertThat(service.budgets().most()).isEqualTo(most);
         StorageSession again = open(backupTicket(1, "evil").setMaxBytes(150_000));
         refused(() -> putAll(evil(), again, List.of(frame)), ErrorDetail.Code.REFUSED);
         assertThat(
@@ -828,6 +697,38 @@ class StolenAgentTest extends StorageContract {
                                 ErrorDetail.Code.REFUSED))
                 .hasMessageContaining("is over");
         assertThat(service.end(List.of(new UUID(8, 1))).getFirst()).isGreaterThan(100_000);
+    }
+
+    @Test
+    void whatItHasTakenOfTheLastTenthCountsAfterARestart() throws Exception {
+        Path sent = folder.resolve("sent");
+        service.remembersIn(sent);
+        store.freeBytes = 150_000;
+        assertThat(sends(evil(), "evil", 20)).isFalse();
+        long free = store.freeBytes;
+        stop();
+        open.clear();
+        Files.delete(guard.file());
+        start();
+        service.remembersIn(sent);
+        store.freeBytes = free;
+        assertThat(sends(evil(), "evil", 1)).isFalse();
+    }
+
+    /** A client's line has the start of its day, fifteen days of bytes, as many of manifests, and steps. */
+    @Test
+    void theCountsOfRelease02AreRead() throws Exception {
+        long today = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
+        String client = "client evil " + today + " 700 20 3" + " 0".repeat(12 + 15 + 1);
+        String job = "job " + new UUID(8, 1) + " 9000 8000 0 0";
+        service.remembersIn(Files.write(folder.resolve("sent"), List.of(client, job)));
+
+        assertThat(service.budgets().most())
+                .containsExactly(new ClientBudgets.Sender("evil", 723, 720));
+        StorageSession session = open(backupTicket(1, "evil").setMaxBytes(10_000));
+        refused(
+                () -> putAll(evil(), session, List.of(TestFrames.data(1, 9))),
+                ErrorDetail.Code.REFUSED);
     }
 
     @Test
@@ -859,7 +760,8 @@ class StolenAgentTest extends StorageContract {
         }
         assertThat(full)
                 .isInstanceOf(RemoteException.Unavailable.class)
-                .hasMessageContaining("Client evil has 4 open sessions");
+                .hasMessageContaining(
+                        "No sessions left for this client at the storage: it may have 4 of the storage's 8");
         assertAlarm(Alarms.TICKET);
         StorageClient evil = evil();
         List<StorageClient.PutStream> streams = new ArrayList<>();
@@ -909,19 +811,18 @@ class StolenAgentTest extends StorageContract {
         assertThat(evil.missing(session, victims.belowIds()).cardinality()).isEqualTo(2);
     }
 
-    /** A chunk that somebody had before lies in an older pack, or in a bucket: reading it takes longer, or fails. */
     @Test
-    void itDoesNotReadBackWhatItHasGuessed() throws Exception {
+    void aBackupReadsNoContent() throws Exception {
         TestFrames.Piece victims = TestFrames.piece(1, 2, 100);
         StorageSession session = besideAVictim(victims);
-        List<byte[]> guesses = List.of(victims.chunks().getFirst(), TestFrames.data(-1, 100));
-        putAll(evil(), session, guesses);
-        for (byte[] guess : guesses) {
-            refused(() -> evil().read(session, TestFrames.id(guess)), ErrorDetail.Code.NOT_FOUND);
+        List<byte[]> chunks = List.of(victims.chunks().getFirst(), TestFrames.data(-1, 100));
+        putAll(evil(), session, chunks);
+        for (byte[] chunk : chunks) {
+            refused(() -> evil().read(session, TestFrames.id(chunk)), ErrorDetail.Code.NOT_FOUND);
         }
     }
 
-    /** An older pack would tell that somebody had the chunk before; a bucket's name is the next thing to attack. */
+    /** A bucket's name is the next thing to attack. */
     @Test
     void itIsNotToldWhereAFailureHasHappened() throws Exception {
         StorageSession session = openAsAnother();

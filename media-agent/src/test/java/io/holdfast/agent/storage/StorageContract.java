@@ -111,7 +111,7 @@ abstract class StorageContract {
 
     /** One client may use it all. */
     StorageLimits limits() {
-        return new StorageLimits(4, Duration.ofMinutes(5), 2, 2, 8, 1 << 20, 1);
+        return new StorageLimits(4, Duration.ofMinutes(5), 2, 2, 8, 1 << 20, 1 << 20, 1);
     }
 
     @AfterEach
@@ -226,12 +226,12 @@ abstract class StorageContract {
         return refused;
     }
 
-    /** What somebody had is durable at once, and what is new after an fsync: so both are unknown until they are acknowledged. */
+    /** A commit does not sync, so a session must know no frame that is not durable. */
     @Test
-    void aFrameIsKnownFromItsAcknowledgementOnWhoeverHadItBefore() throws Exception {
-        List<byte[]> guesses = List.of(TestFrames.data(1, 100), TestFrames.data(2, 100));
-        List<ChunkId> ids = guesses.stream().map(TestFrames::id).toList();
-        putAll(agent(), backup(agent()), guesses.subList(0, 1));
+    void aFrameIsKnownFromItsAcknowledgementOn() throws Exception {
+        List<byte[]> frames = List.of(TestFrames.data(1, 100), TestFrames.data(2, 100));
+        List<ChunkId> ids = frames.stream().map(TestFrames::id).toList();
+        putAll(agent(), backup(agent()), frames.subList(0, 1));
         StorageClient evil = client(PeerIdentity.AGENT, "evil");
         StorageSession session =
                 evil.openSession(
@@ -244,14 +244,13 @@ abstract class StorageContract {
                     goOn.join();
                 };
         try (StorageClient.PutStream put = evil.put(session)) {
-            for (byte[] guess : guesses) {
-                put.put(guess);
+            for (byte[] frame : frames) {
+                put.put(frame);
             }
             put.flush();
             syncing.get(20, TimeUnit.SECONDS);
             try {
                 assertThat(evil.missing(session, ids).stream()).containsExactly(0, 1);
-                // Nor does it see how long the disk takes.
                 store.inner.sync();
                 assertThat(evil.missing(session, ids).stream()).containsExactly(0, 1);
                 for (ChunkId id : ids) {
@@ -604,7 +603,9 @@ abstract class StorageContract {
                 Thread.sleep(5);
             }
             Thread.sleep(50);
-            assertThat(appended.get()).isEqualTo(3);
+            assertThat(appended.get())
+                    .as("and one request of a stream that had none")
+                    .isBetween(3L, 4L);
             disk.countDown();
             put.finish();
             beside.finish();
@@ -669,7 +670,7 @@ abstract class StorageContract {
         }
         assertThatThrownBy(() -> backup(client))
                 .isInstanceOf(RemoteException.Unavailable.class)
-                .hasMessageContaining("4 open sessions");
+                .hasMessageContaining("No sessions left for this client");
         assertThat(
                         refused(
                                 () ->

@@ -11,8 +11,6 @@ import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.security.SecureRandom;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
@@ -21,20 +19,15 @@ import java.util.SequencedMap;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /**
- * On which of its client's pieces a backup may build at one member. A thief seals guesses at others' files into a piece. A
- * member gets its share of that sooner where it has them already; and of a piece that nobody levels, a new owner has just
- * those. So a backup sees a piece only where the client itself has sent the share, or that was fetched before the backup was
- * ordered, by a secret time; and below it, only that share.
+ * On which of its client's pieces a backup may build at one member: those whose share the client itself has sent there, or
+ * that the member had fetched before the backup was ordered. Of any other piece the member may lack chunks.
  *
  * <p>In memory. Of a piece that is not remembered, a whole one counts as old, unless the {@link LevelMark} doubts it; and a part as another map's. Thread-safe.
  */
 final class Arrivals {
     private static final int MOST = 50_000;
-    private static final Duration LONGEST_DELAY = Duration.ofMinutes(20);
-    private static final SecureRandom RANDOM = new SecureRandom();
 
     /**
      * @param map by which this member's share was proved; empty for any
@@ -55,22 +48,13 @@ final class Arrivals {
     private static final Arrival OLD = new Arrival(Proof.NONE, Instant.MIN, "");
 
     private final String self;
-    private final Supplier<Duration> delays;
     private final ChunkStore store;
     private final PoolRecord record;
     private final InstantSource clock;
     private final SequencedMap<ChunkId, Arrival> latest = new LinkedHashMap<>();
-    private Instant showing = Instant.MIN;
 
-    /** @param delays as {@link #secretDelay} */
-    Arrivals(
-            String self,
-            ChunkStore store,
-            PoolRecord record,
-            InstantSource clock,
-            Supplier<Duration> delays) {
+    Arrivals(String self, ChunkStore store, PoolRecord record, InstantSource clock) {
         this.self = self;
-        this.delays = delays;
         this.store = store;
         this.record = record;
         this.clock = clock;
@@ -84,31 +68,8 @@ final class Arrivals {
         }
         boolean level = map.isEmpty() || map.equals(pool.get().goal().print());
         Proof proof = new Proof(map.intern(), own, absent, generation());
-        Instant from = level ? from(proof, pool.get()) : Instant.MAX;
+        Instant from = level ? clock.instant() : Instant.MAX;
         put(piece, new Arrival(proof, from, next(pool.get())));
-    }
-
-    /** Far longer than it takes to fetch a share of some gigabytes. */
-    static Duration secretDelay() {
-        return Duration.ofMillis(RANDOM.nextLong(LONGEST_DELAY.toMillis()));
-    }
-
-    /**
-     * From when a piece counts whose share is here now. A client can leave a member out, and chooses how long before its next job it
-     * commits: so that job would time the fetch. It cannot leave out a member that joins, or the last one.
-     */
-    private Instant from(Proof proof, PoolResource pool) {
-        boolean hasCompany = pool.map().nodes().contains(self) && pool.map().nodes().size() > 1;
-        return hasCompany && !proof.own() ? nextShowing() : clock.instant();
-    }
-
-    /** One for all pieces that wait: a client may commit the same twenty times, and would go by the shortest delay. */
-    private synchronized Instant nextShowing() {
-        Instant now = clock.instant();
-        if (!showing.isAfter(now) || showing.isAfter(now.plus(LONGEST_DELAY))) {
-            showing = now.plus(delays.get());
-        }
-        return showing;
     }
 
     private static String next(PoolResource pool) {
@@ -130,7 +91,7 @@ final class Arrivals {
     synchronized void levelled(ChunkId piece, PoolResource pool) {
         Arrival was = of(piece);
         if (was.level().equals(Instant.MAX)) {
-            put(piece, new Arrival(was.proof(), from(was.proof(), pool), next(pool)));
+            put(piece, new Arrival(was.proof(), clock.instant(), next(pool)));
         } else if (!was.next().isEmpty() && !was.next().equals(next(pool))) {
             Instant later = Comparators.max(was.level(), clock.instant());
             put(
@@ -172,7 +133,7 @@ final class Arrivals {
 
     /**
      * The pieces for a session that begins now. None that is nobody's or has expired: the session would pin it here, while the
-     * others sweep their shares. And one that they have swept is whole again just where somebody else has its chunks.
+     * others sweep their shares.
      *
      * @param pool as it is for that session
      * @param skipped those of which this member has not fetched its share
@@ -187,8 +148,7 @@ final class Arrivals {
                     !arrival.level().isAfter(ordered)
                             && (arrival.next().isEmpty() || arrival.next().equals(map))
                             && !skipped.test(id);
-            // Before anything is read: one that has just come takes no longer than one that has
-            // not.
+
             if (!sent && !fetched) {
                 return false;
             }
@@ -202,7 +162,7 @@ final class Arrivals {
         };
     }
 
-    /** The client names any id: another frame is not read, or the time would say that it is here. */
+    /** The client names any id, so only a PIECE frame is read. */
     private Optional<PieceHeader> header(ChunkId id) {
         ClientView.Frames frames = store.frames(UUID.randomUUID());
         int number = frames.find(id);

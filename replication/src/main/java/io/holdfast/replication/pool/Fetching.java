@@ -1,7 +1,6 @@
 package io.holdfast.replication.pool;
 
 import com.google.common.collect.Lists;
-import io.holdfast.agent.storage.Share;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientView;
@@ -54,8 +53,8 @@ final class Fetching implements AutoCloseable {
         /** At whose cost a piece is fetched. */
         UUID payer(PieceHeader piece);
 
-        /** What that one has taken of this store. */
-        Share share(UUID payer);
+        /** The space that it may take of this store. */
+        Mender.Budget budget(UUID payer);
 
         /** Waits as long as the rate asks for so many bytes. @throws IOException when the pass is to end */
         void pace(int bytes) throws IOException;
@@ -74,7 +73,7 @@ final class Fetching implements AutoCloseable {
     private final Set<UUID> cramped = new HashSet<>();
 
     /** Of the client that it works for now. */
-    private Share share = new Share(0);
+    private Mender.Budget budget = (_, _) -> false;
 
     /** Frames that were fetched. */
     long fetched;
@@ -177,7 +176,7 @@ final class Fetching implements AutoCloseable {
 
     /** Of one client. */
     private void take(MemberClient from, List<PieceHeader> pieces) throws IOException {
-        requireRoom();
+        takeSpace(0, 0);
         from.nodes(
                 ids(pieces),
                 nodes -> {
@@ -190,13 +189,11 @@ final class Fetching implements AutoCloseable {
                 });
         for (PieceHeader piece : pieces) {
             if (!store.holds(piece.id())) {
-                // In this order: else its client could ask which of its chunks others had stored
-                // here before.
+
                 fetchBelow(piece);
-                requireRoom();
+                takeSpace(1, piece.frame().length);
                 store.pooling().keeps(piece.id(), "", Set.of(), false);
                 frames.appendPiece(piece.frame());
-                share.sent(1, Frame.room(piece.frame()));
             }
         }
     }
@@ -263,7 +260,7 @@ final class Fetching implements AutoCloseable {
         if (cramped.contains(client)) {
             return false;
         }
-        share = supply.share(client);
+        budget = supply.budget(client);
         try {
             work.run();
             return true;
@@ -324,7 +321,7 @@ final class Fetching implements AutoCloseable {
     private List<ChunkId> fetch(PieceHeader piece, List<ChunkId> ids) throws IOException {
         Set<ChunkId> left = new LinkedHashSet<>(ids);
         List<ChunkId> came = new ArrayList<>();
-        requireRoom();
+        takeSpace(0, 0);
         unheard |= !fetch(supply.near(), left, came);
         if (!left.isEmpty()) {
             supply.lacks(piece);
@@ -347,9 +344,8 @@ final class Fetching implements AutoCloseable {
                 from,
                 left,
                 frame -> {
-                    requireRoom();
+                    takeSpace(1, frame.length);
                     var _ = store.append(session, frame, 0, frame.length);
-                    share.sent(1, Frame.room(frame));
                     came.add(Frame.id(frame));
                 });
     }
@@ -377,9 +373,9 @@ final class Fetching implements AutoCloseable {
         }
     }
 
-    /** Whatever the frame's size: else a client would see by a large one whether it had to be fetched. */
-    private void requireRoom() throws StoreException.Full {
-        if (!share.hasRoom(store.usage())) {
+    /** With 0 and 0, only checks that some is left. */
+    private void takeSpace(int frames, int bytes) throws StoreException.Full {
+        if (!budget.tryStore(frames, bytes)) {
             throw new StoreException.Full("no room is left for this client");
         }
     }

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The file that says of which pieces a member had its share after its last pass: a position of its log, and then each piece before it
- * of which it had not. After a start, {@link Arrivals} would else show a thief what others have sent of the rest. Thread-safe.
+ * of which it had not. After a start, {@link Arrivals} would else let backups build on the rest. Thread-safe.
  */
 final class LevelMark {
     private static final Logger LOG = LoggerFactory.getLogger(Leveller.class);

@@ -99,16 +99,7 @@ public final class Leveller implements Pooling, AutoCloseable {
             Mender.Other far,
             IntSupplier writers,
             InstantSource clock) {
-        this(
-                self,
-                store,
-                record,
-                dial,
-                far,
-                writers,
-                clock,
-                System::nanoTime,
-                Arrivals::secretDelay);
+        this(self, store, record, dial, far, writers, clock, System::nanoTime);
     }
 
     Leveller(
@@ -119,10 +110,9 @@ public final class Leveller implements Pooling, AutoCloseable {
             Mender.Other far,
             IntSupplier writers,
             InstantSource clock,
-            LongSupplier nanos,
-            Supplier<Duration> delays) {
+            LongSupplier nanos) {
         this.near = new Sources(this::others, nanos);
-        this.arrivals = new Arrivals(self, store, record, clock, delays);
+        this.arrivals = new Arrivals(self, store, record, clock);
         this.passes =
                 new Passes(
                         self, store, record, dial, arrivals, this::listen, this::isSilent, nanos);

@@ -1,7 +1,6 @@
 package io.holdfast.replication.pool;
 
 import io.holdfast.agent.piece.Pace;
-import io.holdfast.agent.storage.Share;
 import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.PoolResource;
@@ -36,8 +35,8 @@ record Paced(
     }
 
     @Override
-    public Share share(UUID client) {
-        return record.share(client);
+    public Mender.Budget budget(UUID client) {
+        return record.budget(client);
     }
 
     @Override

@@ -1,8 +1,8 @@
 package io.holdfast.replication.pool;
 
-import io.holdfast.agent.storage.Share;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.gc.EndedJobs;
 import io.holdfast.standard.CatalogRecord;
@@ -29,8 +29,8 @@ public interface PoolRecord {
     /** Bytes that it may fetch within a second. */
     long moveRate();
 
-    /** What a client has sent to this storage, or had fetched there. */
-    Share share(UUID client);
+    /** The space that a client may take of this storage. */
+    Mender.Budget budget(UUID client);
 
     /** The pieces that nobody at its site needs any more. */
     Ended ended();

@@ -6,8 +6,6 @@ import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.Filler;
-import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.HeldWalk;
 import io.holdfast.chunk.LogPosition;
@@ -67,8 +65,7 @@ final class FrameSender implements Overtaker.Line {
     private final ShipBook book;
     private final CatchUpMeter meter;
     private final Overtaker overtaker;
-    private final PeerRoom room;
-    private final Rounds rounds;
+    private final PeerBudgets room;
     private final Connection connection;
     private LogPosition next;
     private long sent;
@@ -80,8 +77,7 @@ final class FrameSender implements Overtaker.Line {
             ShipBook book,
             CatchUpMeter meter,
             Overtaker overtaker,
-            PeerRoom room,
-            Rounds rounds,
+            PeerBudgets room,
             Connection connection) {
         this.local = local;
         this.peerName = peerName;
@@ -90,7 +86,6 @@ final class FrameSender implements Overtaker.Line {
         this.meter = meter;
         this.overtaker = overtaker;
         this.room = room;
-        this.rounds = rounds;
         this.connection = connection;
         this.next = book.resume();
     }
@@ -127,20 +122,17 @@ final class FrameSender implements Overtaker.Line {
     }
 
     /**
-     * Ships the frames that follow {@link #next}, in order, and their filler, until the shipper is paused or closed.
+     * Ships the frames that follow {@link #next}, in order,  until the shipper is paused or closed.
      *
      * @return false when one must wait for room at the peer
      */
-    boolean ship(Rounds.Round round) throws IOException {
-        List<ChunkStore.Tailed> batch = round.frames();
+    boolean ship(List<ChunkStore.Tailed> batch) throws IOException {
         List<ChunkId> ids = new ArrayList<>(batch.size());
         batch.forEach(frame -> ids.add(frame.id()));
-        if (ids.isEmpty()) {
-            ids.add(Frame.id(Filler.of(0))); // filler begins with a question, as frames do
-        }
+
         var _ = overtaker.takeTurn(this); // also where the first frame fails again and again
         BitSet missing = missing(ids);
-        if (!batch.isEmpty() && !missing.isEmpty() && yieldsToPieces()) {
+        if (!missing.isEmpty() && yieldsToPieces()) {
             return true;
         }
         for (int i = 0; i < batch.size() && connection.goOn(); i++) {
@@ -149,10 +141,10 @@ final class FrameSender implements Overtaker.Line {
                 meter.movedAhead(frame.after(), frame.frameBytes());
             }
             if (frame.kind() == FrameKind.PIECE) {
-                fill(local.repeatedBytes(next)); // the line is quiet while the peer proves a piece
+
                 piece(frame, missing.get(i));
             } else if (missing.get(i)) {
-                if (!takeRoom(PeerRoom.LOG, frame.kind().room(frame.frameBytes()))) {
+                if (!takeRoom(PeerBudgets.LOG, frame.frameBytes())) {
                     settle();
                     return false;
                 }
@@ -167,24 +159,8 @@ final class FrameSender implements Overtaker.Line {
                 missing = missing(ids);
             }
         }
-        fill(round.repeated());
         connection.put().flush();
         return true;
-    }
-
-    /** Sends the filler that is due; none where a frame would wait for room. */
-    private void fill(long repeated) throws IOException {
-        for (long left = rounds.filler(repeated);
-                left >= Filler.LEAST_BYTES && connection.goOn(); ) {
-            var _ = overtaker.takeTurn(this);
-            byte[] filler = Filler.of(left);
-            var _ = Frame.id(filler); // as a frame is checked when it is read
-            if (!takeRoom(PeerRoom.LOG, filler.length)) {
-                return;
-            }
-            sent = connection.put().put(filler);
-            left -= filler.length;
-        }
     }
 
     /** Where the rest of the log does not fit at the peer, or may be a revoked client's flood, complete backups go first. @return whether one had a turn */
@@ -312,7 +288,7 @@ final class FrameSender implements Overtaker.Line {
         } catch (StoreException.Corrupt | StoreException.Missing e) {
             return false;
         }
-        if (!takeRoom(owner, Frame.room(bytes))) {
+        if (!takeRoom(owner, bytes.length)) {
             throw new NoRoom();
         }
         put(bytes);

@@ -3,7 +3,6 @@ package io.holdfast.replication.ship;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientView;
-import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
@@ -312,8 +311,8 @@ final class Overtaker {
     /** False when the piece's client has no room for it. */
     private boolean send(Piece piece, ChunkId id, Line line) throws IOException {
         byte[] frame = local.read(id);
-        UUID payer = piece.isLast ? PeerRoom.LOG : Objects.requireNonNull(piece.client);
-        piece.waits = !line.takeRoom(payer, Frame.room(frame));
+        UUID payer = piece.isLast ? PeerBudgets.LOG : Objects.requireNonNull(piece.client);
+        piece.waits = !line.takeRoom(payer, frame.length);
         piece.lacksRoom = piece.waits;
         if (!piece.waits) {
             line.put(frame);

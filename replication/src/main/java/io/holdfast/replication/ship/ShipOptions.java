@@ -6,7 +6,7 @@ import java.time.Duration;
 /**
  * The bounds and rhythms of a shipper.
  *
- * @param batchFrames offered to the peer at once, on average; at most 2048
+ * @param batchFrames offered to the peer at once; at most 2048
  * @param inFlightBytes sent and not yet durable at the peer
  * @param poll how often the local log is looked at when nothing is to do
  * @param heartbeat how often an idle shipper asks the peer who it is

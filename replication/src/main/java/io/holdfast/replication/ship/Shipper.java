@@ -3,7 +3,6 @@ package io.holdfast.replication.ship;
 import io.grpc.Channel;
 import io.grpc.Context;
 import io.holdfast.agent.storage.PoolClient;
-import io.holdfast.agent.storage.Shares;
 import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
@@ -12,13 +11,12 @@ import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.Epoch;
-import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -60,6 +58,11 @@ public final class Shipper implements AutoCloseable {
     private static final Duration SAVE_EVERY = Duration.ofSeconds(1);
     private static final int RETRY_GROWTH = 60;
 
+    /** How long a growing log is let grow before its end is offered, unless it has grown by so many bytes. */
+    private static final Duration GATHER = Duration.ofMillis(20);
+
+    private static final long GATHER_BYTES = 2 << 20;
+
     /** A backlog is long from so many times what may be in flight: a gigabyte. */
     private static final int LONG_BACKLOG = 32;
 
@@ -92,8 +95,7 @@ public final class Shipper implements AutoCloseable {
     volatile LongSupplier turns = System::nanoTime;
 
     private final Overtaker overtaker;
-    private final PeerRoom room;
-    private final Rounds rounds;
+    private final PeerBudgets room;
     private final SlowCommits slow;
     private final Context.CancellableContext calls = Context.ROOT.withCancellation();
     private final Thread thread;
@@ -172,9 +174,8 @@ public final class Shipper implements AutoCloseable {
                         () -> claims.get(),
                         options.retryDamage(),
                         () -> turns.getAsLong());
-        this.room = new PeerRoom(options.retryDamage(), System::nanoTime);
-        this.rounds =
-                new Rounds(local, options.batchFrames(), System::nanoTime, new SecureRandom());
+        this.room = new PeerBudgets(options.retryDamage(), System::nanoTime);
+
         this.slow =
                 peer instanceof PoolClient
                         ? SlowCommits.atPool(options.retryDamage(), System::nanoTime)
@@ -222,9 +223,8 @@ public final class Shipper implements AutoCloseable {
         claims = pieces;
     }
 
-    /** Says what clients send to this store, and when one was revoked lately: then pieces go ahead of any long backlog. */
-    public void serves(Shares clients, BooleanSupplier oneWasRevoked) {
-        room.keepsFor(clients);
+    /** Says when a client was revoked lately: then pieces go ahead of any long backlog. */
+    public void afterRevocation(BooleanSupplier oneWasRevoked) {
         revokedLately = oneWasRevoked;
     }
 
@@ -352,11 +352,6 @@ public final class Shipper implements AutoCloseable {
         } finally {
             lock.unlock();
         }
-    }
-
-    /** Says where the peer stands: while that site is the active one, a pool there keeps its last room for its clients. */
-    public void peerIsAt(Site site) {
-        room.sparesWhile(() -> epoch.get().site() == site);
     }
 
     /** Waits a moment, and says no, when shipping is paused or this site's epoch is stale. */
@@ -528,8 +523,7 @@ public final class Shipper implements AutoCloseable {
             this.session = session;
             this.put = put;
             this.sender =
-                    new FrameSender(
-                            local, peerName, client, book, meter, overtaker, room, rounds, this);
+                    new FrameSender(local, peerName, client, book, meter, overtaker, room, this);
         }
 
         @Override
@@ -569,20 +563,17 @@ public final class Shipper implements AutoCloseable {
             boolean waited = false;
             sender.retry();
             while (goOn() && System.nanoTime() - openedAt < options.sessionAge().toNanos()) {
-                Rounds.Round round = rounds.from(sender.next());
-                if (rounds.isEmpty(round)) {
+                List<ChunkStore.Tailed> batch = local.tail(sender.next(), options.batchFrames());
+                if (batch.isEmpty()) {
                     idle();
-                } else if (rounds.rests(sender.next())) {
-                    keepInTouch();
-                    restUnlessStopped(options.poll());
-                } else if (waited || rounds.isWorthIt(round)) {
+                } else if (waited || isWorthACall(batch)) {
                     waited = false;
-                    if (!sender.ship(round)) {
+                    if (!sender.ship(batch)) {
                         overtakeOnly();
                     }
                 } else {
                     waited = true;
-                    restUnlessStopped(rounds.gathering());
+                    restUnlessStopped(GATHER);
                 }
                 long durable = put.durableSequence();
                 if (durable > before) {
@@ -593,6 +584,14 @@ public final class Shipper implements AutoCloseable {
                 meter.reached(book.position());
                 saveCursor(false);
             }
+        }
+
+        /** A batch costs both sites a call: a full one, and the last frames of a job, are worth it at once. */
+        private boolean isWorthACall(List<ChunkStore.Tailed> batch) {
+            return batch.size() == options.batchFrames()
+                    || batch.getLast().kind() == FrameKind.PIECE
+                    || batch.stream().mapToLong(ChunkStore.Tailed::frameBytes).sum()
+                            >= GATHER_BYTES;
         }
 
         /** The log waits for room, until it is time to ask the peer again. */
@@ -646,7 +645,7 @@ public final class Shipper implements AutoCloseable {
             put.awaitDurable(sender.sent());
             book.durable(sender.sent());
             overtaker.forget();
-            room.level();
+            room.caughtUp();
             advanced();
             meter.reached(book.position());
             keepInTouch();
@@ -672,7 +671,7 @@ public final class Shipper implements AutoCloseable {
             saveCursor(true);
             lock.lock();
             try {
-                if (!rounds.hasGrown(sender.next())) {
+                if (local.durableEnd().compareTo(sender.next()) <= 0) {
                     restUnlessStopped(calm ? options.heartbeat() : options.poll());
                 }
             } finally {

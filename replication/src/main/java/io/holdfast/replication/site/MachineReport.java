@@ -1,7 +1,7 @@
 package io.holdfast.replication.site;
 
 import io.holdfast.agent.AlarmKeeper.Alarm;
-import io.holdfast.agent.storage.Shares.Sender;
+import io.holdfast.agent.storage.ClientBudgets.Sender;
 import io.holdfast.agent.tls.HandshakeLimiter.Flood;
 import java.util.List;
 import java.util.Optional;

@@ -2,7 +2,7 @@ package io.holdfast.replication.site;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.AlarmKeeper.Alarm;
-import io.holdfast.agent.storage.Shares;
+import io.holdfast.agent.storage.ClientBudgets;
 import io.holdfast.agent.tls.HandshakeLimiter.Flood;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.modeswitch.SiteAck;
@@ -222,7 +222,7 @@ final class SiteMessages {
 
     private static Intake toProto(MachineReport.Intake i) {
         Intake.Builder intake = Intake.newBuilder().setFolder(i.folder()).setRefuses(i.refuses());
-        for (Shares.Sender one : i.senders()) {
+        for (ClientBudgets.Sender one : i.senders()) {
             intake.addSendersBuilder()
                     .setClient(one.client())
                     .setBytes(one.bytes())
@@ -232,11 +232,11 @@ final class SiteMessages {
     }
 
     private static Optional<MachineReport.Intake> of(Intake p) {
-        List<Shares.Sender> senders =
+        List<ClientBudgets.Sender> senders =
                 p.getSendersList().stream()
                         .limit(MachineReport.MOST)
                         .map(x ->
-                                new Shares.Sender(
+                                new ClientBudgets.Sender(
                                         x.getClient(),
                                         Math.max(0, x.getBytes()),
                                         Math.max(0, x.getLately())))

@@ -13,7 +13,6 @@ import io.holdfast.replication.ship.ShipOptions;
 import io.holdfast.replication.ship.Shipper;
 import io.holdfast.replication.ship.TestFrames;
 import io.holdfast.standard.PoolMap;
-import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -273,8 +272,8 @@ class PoolRoomTest {
     }
 
     /** The other site has chunks that b owns, and ships until it has to wait or b has all. */
-    private void shipToPoolAt(Site site) throws Exception {
-        List<byte[]> chunks = flood.chunks().subList(0, 92);
+    private void shipToPool() throws Exception {
+        List<byte[]> chunks = flood.chunks();
         MemoryChunkStore far = new MemoryChunkStore(UUID.randomUUID());
         UUID session = UUID.randomUUID();
         for (byte[] chunk : chunks) {
@@ -290,7 +289,6 @@ class PoolRoomTest {
                         Files.createDirectories(folder.resolve("cursor")),
                         ShipOptions.DEFAULT,
                         InstantSource.system())) {
-            shipper.peerIsAt(site);
             shipper.start();
             while (!shipper.status().lastError().contains("No space left")
                     && !b.store.holds(Frame.id(chunks.getLast()))) {
@@ -306,16 +304,9 @@ class PoolRoomTest {
     @Test
     @Timeout(60)
     void whatComesBackFromTheOtherSiteLeavesRoomForClients() throws Exception {
-        shipToPoolAt(TestPool.ONE.site());
+        shipToPool();
         assertThat(DISK - b.store.usage().frameBytes()).isBetween(DISK / 10, DISK / 5);
         pool.backUp(TestFrames.piece(3, ownedByB(3_000, 2, 10_000)));
-    }
-
-    @Test
-    @Timeout(60)
-    void aPassivePoolIsFilledFurther() throws Exception {
-        shipToPoolAt(Site.DR);
-        assertThat(DISK - b.store.usage().frameBytes()).isLessThan(DISK / 10);
     }
 
     /** It has neither the piece nor its node, and is the only one that has the chunk. */
@@ -323,6 +314,7 @@ class PoolRoomTest {
     void whatIsBelowAPieceThatIsPutOffStays() throws IOException {
         withoutB(flood);
         pool.settle();
+        b.diskBytes = b.store.usage().frameBytes();
         byte[] chunk = ownedByB(2_000, 1, 100).getFirst();
         TestFrames.Piece piece = TestFrames.ofAnother(2, List.of(chunk));
         UUID session = UUID.randomUUID();

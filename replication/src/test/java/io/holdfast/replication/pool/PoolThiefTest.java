@@ -16,8 +16,6 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.replication.ship.TestFrames;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -174,59 +172,6 @@ class PoolThiefTest {
         try (TestPool.Job job = nextJob("a", "b", "c")) {
             assertThat(knows(job, header)).isTrue();
         }
-    }
-
-    /** He chooses how long before that job he commits, and a member that has the guesses has nothing to fetch. */
-    @Test
-    void norDoesAJobThatIsOrderedSoonAfterwards() throws IOException {
-        pool.delay = Duration.ofMinutes(10);
-        try (TestPool.Job job = pool.beginAt(guess, "a")) {
-            job.send(guess.below());
-            assertThat(job.commit(guess)).isEmpty();
-        }
-        ChunkId sentToAll = pool.backUp(TestFrames.ofAnother(2, 30, 20));
-        pool.settle();
-        assertThat(pool.at("b").store.holds(header)).isTrue();
-        try (TestPool.Job job = nextJob("a", "b", "c")) {
-            assertThat(knows(job, header)).isFalse();
-            assertThat(knows(job, sentToAll)).isTrue();
-        }
-        Instant later = Instant.now().plus(pool.delay);
-        assertThat(pool.at("b").leveller.sight(later).pieces().test(header)).isTrue();
-    }
-
-    /** Else he commits twenty, and goes by the shortest delay. */
-    @Test
-    void piecesThatWaitTogetherAreSeenTogether() throws IOException {
-        Duration first = Duration.ofMinutes(10);
-        TestFrames.Piece second = TestFrames.ofAnother(2, 30, 20);
-        pool.delay = first;
-        for (TestFrames.Piece piece : List.of(guess, second)) {
-            try (TestPool.Job job = pool.beginAt(piece, "a")) {
-                job.send(piece.below());
-                assertThat(job.commit(piece)).isEmpty();
-            }
-            pool.settle();
-            pool.delay = Duration.ZERO;
-        }
-        Leveller member = pool.at("b").leveller;
-        ChunkId id = Frame.id(second.header());
-        assertThat(member.sight(Instant.now()).pieces().test(id)).isFalse();
-        assertThat(member.sight(Instant.now().plus(first)).pieces().test(id)).isTrue();
-    }
-
-    @Test
-    void norWhereTheOtherSiteSendsThePieceBack() throws IOException {
-        pool.delay = Duration.ofMinutes(10);
-        PoolClient shipper = pool.client(PeerIdentity.STORAGE, "d1", pool.record.map());
-        try (TestPool.Job job = new TestPool.Job(shipper, shipper.replicate(UUID.randomUUID()))) {
-            job.send(guess.below());
-            assertThat(job.commit(guess)).isEmpty();
-        }
-        pool.settle();
-        Leveller member = pool.at("b").leveller;
-        assertThat(member.sight(Instant.now()).pieces().test(header)).isFalse();
-        assertThat(member.sight(Instant.now().plus(pool.delay)).pieces().test(header)).isTrue();
     }
 
     @Test

@@ -21,7 +21,6 @@ import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.agent.storage.PoolSeat;
-import io.holdfast.agent.storage.Share;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageLimits;
 import io.holdfast.agent.storage.StorageService;
@@ -31,6 +30,7 @@ import io.holdfast.agent.wire.ContextCheck;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.gc.EndedJobs;
@@ -144,8 +144,7 @@ final class SimMember implements PoolRecord, PoolSeat {
                         world.otherSite(),
                         service::writers,
                         world::now,
-                        world::nanos,
-                        () -> Duration.ZERO);
+                        world::nanos);
         store.poolWith(leveller);
         String at = InProcessServerBuilder.generateName();
         server =
@@ -249,8 +248,8 @@ final class SimMember implements PoolRecord, PoolSeat {
     }
 
     @Override
-    public Share share(UUID client) {
-        return service.share(client);
+    public Mender.Budget budget(UUID client) {
+        return service.budgets().of(client.toString());
     }
 
     @Override

@@ -16,7 +16,6 @@ import io.holdfast.agent.proto.v1.Ticket;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.storage.PoolClient;
 import io.holdfast.agent.storage.PoolSeat;
-import io.holdfast.agent.storage.Share;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageLimits;
 import io.holdfast.agent.storage.StorageService;
@@ -79,8 +78,6 @@ import java.util.stream.Stream;
 
 /** Real stores, services and levellers of one site on loopback, with a record and another site that a test plays. No round runs by itself. */
 final class TestPool implements AutoCloseable {
-    /** In the place of {@link Arrivals#secretDelay}. */
-    volatile Duration delay = Duration.ZERO;
 
     static final Epoch ONE = new Epoch(1, Site.LOCAL);
 
@@ -193,11 +190,10 @@ final class TestPool implements AutoCloseable {
                             TestPool.this::fromOtherSite,
                             service::writers,
                             InstantSource.system(),
-                            () -> System.nanoTime() + skipped.toNanos(),
-                            () -> delay);
+                            () -> System.nanoTime() + skipped.toNanos());
             leveller.remembersIn(folder.resolve(node + "-marks"));
             store.poolWith(leveller);
-            store.mendWith(new Mender(sized, leveller.sources(), piece -> share(payer(piece))));
+            store.mendWith(new Mender(sized, leveller.sources(), piece -> budget(payer(piece))));
             host =
                     GrpcServerHost.builder(tls)
                             .listen(new InetSocketAddress("127.0.0.1", port))
@@ -279,8 +275,8 @@ final class TestPool implements AutoCloseable {
         }
 
         @Override
-        public Share share(UUID client) {
-            return service.share(client);
+        public Mender.Budget budget(UUID client) {
+            return service.budgets().of(client.toString());
         }
 
         @Override

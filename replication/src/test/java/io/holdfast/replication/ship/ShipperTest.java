@@ -189,40 +189,6 @@ class ShipperTest {
                 () -> shipper.status().state() == ShipStatus.State.CAUGHT_UP);
     }
 
-    /** Else he sends one guess after the other, and listens for the one after which the line stays quiet. */
-    @Test
-    void aGuessThatSomebodyHadCrossesTheLineAsFillerAndIsDropped() throws Exception {
-        FolderChunkStore here =
-                FolderChunkStore.open(folder.resolve("here"), FolderChunkStore.Options.DEFAULT);
-        open.add(here);
-        AtomicLong dropped = new AtomicLong();
-        ChunkStore counting =
-                (ChunkStore)
-                        Proxy.newProxyInstance(
-                                getClass().getClassLoader(),
-                                new Class<?>[] {ChunkStore.class},
-                                (_, method, arguments) -> {
-                                    if (method.getName().equals("passOver")) {
-                                        dropped.addAndGet((int) arguments[2]);
-                                    }
-                                    return method.invoke(peer, arguments);
-                                });
-        int port = host.port();
-        host.abort();
-        host = serve(counting, port);
-        Shipper shipper = shipper(here).start();
-        byte[] guess = TestFrames.piece(1, 1, 100).chunks().getFirst();
-        for (int sent = 0; sent < 3; sent++) {
-            var _ = here.clientFrames(SESSION).append(guess, 0, guess.length);
-            here.sync();
-            long filler = (long) sent * guess.length;
-            await("its bytes", () -> peer.holds(TestFrames.id(guess)) && dropped.get() == filler);
-        }
-        awaitCaughtUp(shipper);
-        assertThat(peer.inventory()).hasSize(1);
-        assertThat(shipper.status().bytesMoved()).isEqualTo(guess.length);
-    }
-
     @Test
     void shipsWhileTheJobRunsAndCommitsThePiece() throws Exception {
         Shipper shipper = shipper(local);
@@ -365,7 +331,8 @@ class ShipperTest {
                         peerGuard,
                         member(PeerIdentity.STORAGE, "d1"),
                         Set::of,
-                        new StorageLimits(sessions, Duration.ofHours(1), 32, 64, 64, 64 << 20, 1),
+                        new StorageLimits(
+                                sessions, Duration.ofHours(1), 32, 64, 64, 64 << 20, 64 << 20, 1),
                         (_, _, _) -> {});
         open.add(few);
         AtomicInteger refused = new AtomicInteger();
@@ -661,7 +628,7 @@ class ShipperTest {
         answersInItsPlace(peer);
 
         await("set aside", () -> !shipper.status().unshipped().isEmpty());
-        assertThat(peer.usage().freeBytes()).isGreaterThan(400_000);
+        assertThat(peer.usage().roomBytes()).as("half of the last tenth").isGreaterThan(200_000);
     }
 
     /** In the order of the log the small piece comes last. */

@@ -3,7 +3,7 @@ package io.holdfast.replication.site;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.AlarmKeeper.Alarm;
-import io.holdfast.agent.storage.Shares;
+import io.holdfast.agent.storage.ClientBudgets;
 import io.holdfast.agent.tls.HandshakeLimiter.Flood;
 import io.holdfast.replication.proto.site.v1.DescribeReply;
 import io.holdfast.replication.ship.ShipReport;
@@ -31,7 +31,9 @@ class SiteMessagesTest {
                     Optional.of(new MachineReport.Bucket("s3://backups/d1", "away", 6_000, 4711)),
                     Optional.of(
                             new MachineReport.Intake(
-                                    "/srv/d1/data", true, List.of(new Shares.Sender("c", 9, 7)))),
+                                    "/srv/d1/data",
+                                    true,
+                                    List.of(new ClientBudgets.Sender("c", 9, 7)))),
                     List.of(new Flood(6543, "10.1.2.3", "ada")),
                     List.of(
                             new Alarm(

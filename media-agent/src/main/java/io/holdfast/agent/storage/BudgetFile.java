@@ -1,34 +1,42 @@
 package io.holdfast.agent.storage;
 
+import com.google.common.primitives.Longs;
 import io.holdfast.agent.DurableFile;
+import io.holdfast.agent.storage.ClientBudget.Resource;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps what clients and their jobs have sent over a restart: else each one would give a thief a new share and a new ticket, and
- * forget his name. A line has {@code client} or {@code job}, an id, and numbers. No backup waits for it, and a storage works without
- * it; so a crash loses what came after the last {@link #save}. Thread-safe.
+ * The file {@code data/sent}, which carries budgets and quotas over a restart. A line has a kind, an id, and numbers: {@code job}
+ * for what a job has sent, and any other kind for one of a client's {@link DailyCounts}. No backup waits for the file, and a storage
+ * works without it; so a crash loses what came after the last {@link #save}. Thread-safe.
  */
-final class SentFile {
+final class BudgetFile {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
-    private static final String CLIENT = "client";
     private static final String JOB = "job";
+
+    /** Lines of other kinds are a later release's. */
+    private static final Set<String> COUNTS =
+            Set.of(
+                    ClientBudget.SENT,
+                    Resource.STORED_BYTES.label(),
+                    Resource.INDEX_ENTRIES.label());
 
     private final Path file;
     private final Sessions sessions;
     private String saved = "";
     private boolean fails;
 
-    SentFile(Path file, Sessions sessions) {
+    BudgetFile(Path file, Sessions sessions) {
         this.file = file;
         this.sessions = sessions;
     }
@@ -54,16 +62,23 @@ final class SentFile {
         if (Arrays.stream(numbers).anyMatch(number -> number < 0)) {
             throw new IllegalArgumentException("a count is below 0");
         }
-        switch (words[0]) {
-            case CLIENT -> sessions.shares.restore(words[1], numbers);
-            case JOB -> sessions.restore(UUID.fromString(words[1]), numbers);
-            default -> {} // of a later program
+        if (words[0].equals(JOB)) {
+            sessions.restore(UUID.fromString(words[1]), numbers);
+        } else if (COUNTS.contains(words[0])) {
+            sessions.budgets.of(words[1]).restore(words[0], numbers);
         }
     }
 
     /** Writes only where something has changed. */
     synchronized void save() {
-        String text = lines(CLIENT, sessions.shares.saved()) + lines(JOB, sessions.saved());
+        StringBuilder lines = new StringBuilder();
+        sessions.budgets
+                .clients()
+                .forEach((client, budget) ->
+                        new TreeMap<>(budget.saved())
+                                .forEach((kind, counts) -> append(lines, kind, client, counts)));
+        sessions.saved().forEach((job, counts) -> append(lines, JOB, job, counts));
+        String text = lines.toString();
         if (text.equals(saved)) {
             return;
         }
@@ -79,14 +94,12 @@ final class SentFile {
         }
     }
 
-    private static String lines(String kind, Map<?, long[]> all) {
-        return all.entrySet().stream()
-                .map(one ->
-                        Arrays.stream(one.getValue())
-                                .mapToObj(Long::toString)
-                                .collect(
-                                        Collectors.joining(
-                                                " ", kind + " " + one.getKey() + " ", "\n")))
-                .collect(Collectors.joining());
+    private static void append(StringBuilder lines, String kind, Object id, long[] numbers) {
+        lines.append(kind)
+                .append(' ')
+                .append(id)
+                .append(' ')
+                .append(Longs.join(" ", numbers))
+                .append('\n');
     }
 }
