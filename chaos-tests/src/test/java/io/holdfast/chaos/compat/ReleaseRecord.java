@@ -88,9 +88,15 @@ record ReleaseRecord(Set<String> commands, JsonNode json) {
             for (JsonNode was : command.getValue()) {
                 breaks.addAll(
                         forms.valueStream()
+                                .filter(now -> was.isArray() == now.isArray())
                                 .map(now -> types(current).ofAnswer(where, was, now))
                                 .min(Comparator.comparing(List::size))
-                                .orElse(List.of(where + "no output was found")));
+                                .orElse(
+                                        List.of(
+                                                where
+                                                        + (was.isArray()
+                                                                ? "prints no array"
+                                                                : "prints no object"))));
             }
         }
         return breaks;
