@@ -60,7 +60,7 @@ public final class AgentFixture implements AutoCloseable {
     public final Path dir;
     public final TestPki pki = new TestPki();
     public final UUID client = UUID.randomUUID();
-    public final ClientKeys keys = TestKeys.of(client);
+    public volatile ClientKeys keys = TestKeys.of(client);
     public final ChunkStore store;
     public final TlsMaterial agentTls;
     public final TlsMaterial storageTls = pki.member("storage", "s1");

@@ -5,11 +5,20 @@ import static io.holdfast.agent.database.Client.failed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.agent.TestKeys;
 import io.holdfast.agent.database.Client.Backup;
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.wire.Wire;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.Frame;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -196,6 +205,39 @@ class MariaDbIT extends DatabaseServers {
         assertThat(maria("moves2", sums)).startsWith("6234567\t");
         complete(client.restore(second, "mariadb://moves3?until:" + moment));
         assertThat(maria("moves3", sums)).isEqualTo(was);
+    }
+
+    @Test
+    void aBackupAfterAMoveHasNoChunkOfTheOldDedupDomain() throws Exception {
+        maria(
+                "",
+                "CREATE DATABASE moved; CREATE TABLE moved.t SELECT seq FROM mysql.seq_1_to_5000");
+        Backup first = client.backup("mariadb://moved").complete();
+        maria("moved", "DELETE FROM t WHERE seq = 7");
+        UUID payroll = UUID.randomUUID();
+        SecureRandom random = new SecureRandom();
+        ClientKeys shared = client.fixture.keys;
+        client.fixture.keys =
+                shared.movedTo(
+                        payroll,
+                        ClientKeys.newSecret(random),
+                        TestKeys.RECOVERY.getPublic(),
+                        random);
+
+        Outcome second;
+        try {
+            second = client.after(first, "mariadb://moved").complete().outcome();
+        } finally {
+            client.fixture.keys = shared;
+        }
+
+        Deque<ChunkId> frames = new ArrayDeque<>(List.of(Wire.chunkId(second.getPieceHeader())));
+        while (!frames.isEmpty()) {
+            byte[] frame = client.fixture.store.read(frames.pop());
+            Frame.Header header = Frame.parse(frame, 0, frame.length);
+            assertThat(header.domain()).isEqualTo(payroll);
+            frames.addAll(header.children());
+        }
     }
 
     @Test
