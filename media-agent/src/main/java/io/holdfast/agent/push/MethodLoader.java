@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
  * first. What the method and its agent hand each other comes from the agent.
  */
 final class MethodLoader extends URLClassLoader {
+    private static final Release FIRST_WITH_PACKAGES = new Release(0, 2, 0);
     private static final Pattern SHARED =
             Pattern.compile(
                     "(java|javax|org\\.slf4j|io\\.grpc|com\\.google\\.protobuf|io\\.holdfast(?!\\.agent\\.files\\.))\\..*");
@@ -26,11 +27,17 @@ final class MethodLoader extends URLClassLoader {
         super(name, jars, MethodLoader.class.getClassLoader());
     }
 
+    /** Whether a package that was compiled against this release runs here: later releases only add to its interfaces. */
+    private static boolean isCompatible(Release agent) {
+        Release withoutPatch = new Release(agent.major(), agent.minor(), 0);
+        return withoutPatch.compareTo(FIRST_WITH_PACKAGES) >= 0
+                && withoutPatch.compareTo(Release.CURRENT) <= 0;
+    }
+
     /** Makes the method of a package. @throws IllegalArgumentException saying why it cannot serve */
     static Method load(Installed.Unpacked one, Manifest.PartOfAgent code, MethodHost host) {
         Manifest manifest = one.manifest();
-        if (code.agent().major() != Release.CURRENT.major()
-                || code.agent().minor() != Release.CURRENT.minor()) {
+        if (!isCompatible(code.agent())) {
             throw new IllegalArgumentException(
                     "it is made for agent " + code.agent() + ", and this is " + Release.CURRENT);
         }

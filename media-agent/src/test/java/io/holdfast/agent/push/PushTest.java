@@ -42,6 +42,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** An agent that is pushed to over the real wire, by an honest node and by a stolen one; and what it then runs. */
 @Tag("slow")
@@ -391,14 +393,35 @@ class PushTest {
                 .hasMessageContaining("agent");
     }
 
-    @Test
-    void filesIsAPackageInALoaderOfItsOwn() throws Exception {
+    private Path filesFolder(String agent) throws IOException {
         String code =
                 "\"class\": \"%s\", \"agent\": \"%s\""
-                        .formatted(VolumeMethod.class.getName(), Release.CURRENT);
+                        .formatted(VolumeMethod.class.getName(), agent);
         Path folder = folder("9.0", code);
         Path manifest = folder.resolve("method.json");
         Files.writeString(manifest, Files.readString(manifest).replace("\"x\"", "\"files\""));
+        return folder;
+    }
+
+    @Test
+    void filesForALaterAgentIsRefused() throws Exception {
+        Release later = new Release(Release.CURRENT.major(), Release.CURRENT.minor() + 1, 0);
+        Path folder = filesFolder(later.toString());
+        jar(folder.resolve("files.jar"), VolumeMethod.class, "");
+        Packed packed = pack(folder, acme);
+        say(trust(acme));
+        say(forAll(packed));
+        assertRefused(packed, "it is made for agent " + later);
+    }
+
+    static Stream<String> releasesWithPackages() {
+        return Stream.of("0.2", Release.CURRENT.toString());
+    }
+
+    @ParameterizedTest
+    @MethodSource("releasesWithPackages")
+    void filesIsAPackageInALoaderOfItsOwn(String agent) throws Exception {
+        Path folder = filesFolder(agent);
         Packed empty = pack(folder, acme);
         say(trust(acme));
         say(forAll(empty));
