@@ -14,10 +14,10 @@ public record Release(int major, int minor, int patch) implements Comparable<Rel
             Pattern.compile("([0-9]{1,6})\\.([0-9]{1,6})(?:\\.([0-9]{1,6}))?");
 
     /** Of this program. It stands nowhere else: packages, images and charts ask the program. */
-    public static final Release CURRENT = new Release(0, 2, 0);
+    public static final Release CURRENT = new Release(0, 3, 0);
 
-    /** The oldest one that can be in one cluster with this program, and whose files it reads. */
-    public static final Release OLDEST_PEER = new Release(0, 1, 0);
+    /** The oldest one that can be in one cluster with this program. Stored data of older ones opens, too. */
+    public static final Release OLDEST_PEER = new Release(0, 2, 0);
 
     /** What a program says of itself; empty when that is no version. */
     public static Optional<Release> parse(String text) {

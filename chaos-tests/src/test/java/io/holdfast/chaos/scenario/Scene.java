@@ -134,8 +134,7 @@ final class Scene implements AutoCloseable {
     }
 
     private void begin(Preparation preparation, @Nullable Path release) throws Exception {
-        Commands maker =
-                release == null ? holdfast : holdfast.from(Desk.of(backend, classPath(release)));
+        Commands maker = release == null ? holdfast : commandsOf(release);
         for (int i = 0; i < 12; i++) {
             Path below = Files.createDirectories(source.resolve("folder-" + i % 3));
             TreeChanges.writeRandom(below.resolve("file-" + i), 1 + i * 30_000L, i);
@@ -171,6 +170,11 @@ final class Scene implements AutoCloseable {
         awaitListening(LOCAL_AGENT);
         awaitWell("local");
         protect(backUp());
+    }
+
+    /** The {@code holdfast} command of another release. */
+    Commands commandsOf(Path release) throws IOException {
+        return holdfast.from(Desk.of(backend, classPath(release)));
     }
 
     private void firstStart(String machine, @Nullable Path release, String program, Path config)
@@ -211,7 +215,8 @@ final class Scene implements AutoCloseable {
                 log -> log.stream().anyMatch(line -> line.contains("listens on")));
     }
 
-    private void agent(String name, String folderName, String host) throws IOException {
+    /** Adds the machine of an agent whose folder exists. */
+    void agent(String name, String folderName, String host) throws IOException {
         backend.add(
                 new ClusterBackend.Machine(
                         name,
@@ -318,8 +323,13 @@ final class Scene implements AutoCloseable {
 
     /** Restores a piece that only one scenario knows. */
     void assertRestores(UUID piece, TreeDigest expected) throws Exception {
+        assertRestores(piece, expected, CLIENT);
+    }
+
+    /** The same for a backup of another client. */
+    void assertRestores(UUID piece, TreeDigest expected, String client) throws Exception {
         Path target = folder.resolve("restored-" + ++restores);
-        JobView job = ended(holdfast.startRestore(piece, CLIENT, target).id());
+        JobView job = ended(holdfast.startRestore(piece, client, target).id());
         assertThat(job.state()).as(job.message()).isEqualTo(JobView.State.COMPLETE);
         assertThat(comparer.compare(expected, TreeDigest.of(target)).differences())
                 .as("piece %s restored", piece)
