@@ -81,6 +81,7 @@ public final class AgentMain {
             return 2;
         }
         try {
+            FormatOneIdentity.refuse(config.identityDir(), "The agent of " + args[1]);
             return new Launcher(Path.of(args[1]), config.dataDir(), out)
                     .run((version, sha256) -> serve(config, version, sha256, out));
         } catch (AccessDeniedException e) {

@@ -138,6 +138,7 @@ public final class FolderChunkStore implements CollectedStore {
     static FolderChunkStore open(
             Path folder, Options options, Disk disk, Bucket.Opener buckets, InstantSource clock)
             throws IOException {
+        FormatOneStore.refuse(folder);
         FolderPackHome files = new FolderPackHome(folder, disk);
         files.create();
         StoreLock storeLock = StoreLock.take(folder);

@@ -20,6 +20,7 @@ final class StoreFile {
     private StoreFile() {}
 
     static Optional<UUID> read(Path folder) throws IOException {
+        FormatOneStore.refuse(folder);
         Path file = folder.resolve(NAME);
         if (Files.notExists(file)) {
             return Optional.empty();

@@ -376,7 +376,7 @@ class FolderRecoveryTest {
     void unknownVersionsOfPackAndIndexAreRefused() throws Exception {
         fill(folder(), 0, 30);
         byte[] header = Arrays.copyOf(Files.readAllBytes(pack(folder(), 1)), 64);
-        header[7] = 1;
+        header[7] = 3;
         java.util.zip.CRC32C crc = new java.util.zip.CRC32C();
         crc.update(header, 0, 60);
         java.nio.ByteBuffer.wrap(header).putInt(60, (int) crc.getValue());
@@ -385,7 +385,7 @@ class FolderRecoveryTest {
         Files.write(pack(folder(), 1), whole);
         assertThatThrownBy(() -> FolderChunkStore.open(folder(), SMALL))
                 .isInstanceOf(StoreException.Corrupt.class)
-                .hasMessageContaining("version 1 is unknown here");
+                .hasMessageContaining("version 3 is unknown here");
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.holdfast.node.cli;
 
 import io.holdfast.agent.DurableFile;
 import io.holdfast.agent.FileAccess;
+import io.holdfast.agent.FormatOneIdentity;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.pki.Credentials;
 import io.holdfast.agent.tls.PeerIdentity;
@@ -60,6 +61,7 @@ final class PortalCommand implements Callable<Integer> {
         }
         FileAccess.requireReadable(config);
         PortalConfig read = PortalConfig.load(config);
+        FormatOneIdentity.refuse(read.identity(), "The identity " + read.identity());
         ServiceLoader.load(PortalRunner.class)
                 .findFirst()
                 .orElseThrow(() ->

@@ -1,6 +1,7 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.chunk.folder.FormatOneStore;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.OwnStore;
 import io.holdfast.node.init.OpenedMbr;
@@ -71,7 +72,12 @@ final class RecoveryCommands {
                 description = "First line: the passphrase that init was given. Default: ask.")
         private @Nullable Path passphraseFile;
 
-        OpenedMbr open() throws IOException {
+        /** @param store that the command will read; one of format 1 is refused first */
+        OpenedMbr open(@Nullable Path store) throws IOException {
+            if (store != null) {
+                FormatOneStore.refuse(store);
+            }
+            OpenedMbr.requireKeys(file);
             char[] passphrase = Passphrases.read(passphraseFile, false);
             try {
                 return OpenedMbr.open(file, passphrase, InstantSource.system(), new SecureRandom());
@@ -159,7 +165,7 @@ final class RecoveryCommands {
                             confirmation.reason(),
                             lost,
                             Optional.ofNullable(above).map(Epoch::parse));
-            try (OpenedMbr mbr = safe.open()) {
+            try (OpenedMbr mbr = safe.open(store)) {
                 runner.recover(
                         mbr,
                         wish,
@@ -206,7 +212,7 @@ final class RecoveryCommands {
             if (pieces < 0) {
                 throw new Problem(ExitCode.USAGE, "--pieces is " + pieces + ".", "Give 0 or more.");
             }
-            try (OpenedMbr mbr = safe.open()) {
+            try (OpenedMbr mbr = safe.open(store)) {
                 runner.verify(mbr, Optional.ofNullable(store), pieces, findings);
             }
         }
@@ -251,8 +257,9 @@ final class RecoveryCommands {
         @Override
         void run(RecoveryRunner runner, Findings findings, Output output) throws Exception {
             NodeConfig node = NodeConfig.load(file);
-            runner.rebuildCatalog(
-                    node, store == null ? new OwnStore(node).folder() : store, anew, findings);
+            Path folder = store == null ? new OwnStore(node).folder() : store;
+            FormatOneStore.refuse(folder);
+            runner.rebuildCatalog(node, folder, anew, findings);
         }
     }
 

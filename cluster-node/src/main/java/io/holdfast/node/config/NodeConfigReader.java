@@ -1,6 +1,7 @@
 package io.holdfast.node.config;
 
 import io.holdfast.agent.FileAccess;
+import io.holdfast.agent.FormatOneIdentity;
 import io.holdfast.agent.storage.StorageLimits;
 import io.holdfast.node.config.ConfigException.Problem;
 import io.holdfast.standard.Endpoint;
@@ -53,7 +54,9 @@ final class NodeConfigReader {
                     file.toString(),
                     List.of(new Problem(1, "is larger than 64 KiB; not a node.yml")));
         }
-        return new NodeConfigReader(file, mbr).parse(Files.readString(file));
+        NodeConfig config = new NodeConfigReader(file, mbr).parse(Files.readString(file));
+        FormatOneIdentity.refuse(config.identity(), "The node of " + file);
+        return config;
     }
 
     private NodeConfig parse(String text) throws ConfigException {

@@ -2,6 +2,7 @@ package io.holdfast.node.config;
 
 import io.holdfast.agent.DurableFile;
 import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.chunk.folder.FormatOneStore;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -39,6 +40,7 @@ public final class OwnStore {
      * @throws ConfigException when it is not there; nothing was changed
      */
     public void requirePresent() throws IOException, ConfigException {
+        FormatOneStore.refuse(folder);
         Optional<UUID> own = config.is(NodeConfig.STORAGE) ? incarnation() : Optional.empty();
         if (own.isEmpty()) {
             return;

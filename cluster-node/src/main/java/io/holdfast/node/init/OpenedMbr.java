@@ -1,9 +1,11 @@
 package io.holdfast.node.init;
 
+import io.holdfast.agent.FormatOneIdentity;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.pki.Credentials;
 import io.holdfast.agent.pki.Keys;
 import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.chunk.FormatOne;
 import io.holdfast.chunk.KeySlot;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.chunk.WrongPassphrase;
@@ -54,6 +56,35 @@ public final class OpenedMbr implements AutoCloseable {
     }
 
     /**
+     * Refuses a file that has no keys, so that nobody is asked for a passphrase in vain.
+     *
+     * @throws IOException also when the file is missing or damaged
+     */
+    public static void requireKeys(Path file) throws IOException {
+        var _ = MbrBoot.read(file);
+        if (MbrFormat.keys(Files.readString(file)).isEmpty()) {
+            // Where format 1 kept the root certificate: in a node's folder, and in that of init.
+            for (String identity : List.of("identity", "ca/root")) {
+                FormatOneIdentity.refuse(file.resolveSibling(identity), "The MBR " + file);
+            }
+            throw noKeys(file);
+        }
+    }
+
+    /** The file alone cannot tell format 1 from a later MBR without keys. */
+    private static IOException noKeys(Path file) {
+        return new IOException(
+                "The MBR "
+                        + file
+                        + " has no keys: it is a witness', or of version 0.1, or of format 1."
+                        + " Nothing was changed. "
+                        + MbrKeys.HOW_TO_GET
+                        + " A cluster of format 1 has no such keys, and this version of Holdfast"
+                        + " cannot read it. "
+                        + FormatOne.ADVICE);
+    }
+
+    /**
      * Opens a file.
      *
      * @param passphrase is copied; the caller wipes its own
@@ -66,14 +97,7 @@ public final class OpenedMbr implements AutoCloseable {
         String text = Files.readString(file);
         Path sealed = Files.createTempDirectory("holdfast-mbr-");
         try {
-            MbrKeys keys =
-                    MbrKeys.in(text)
-                            .orElseThrow(() ->
-                                    new IOException(
-                                            "The MBR "
-                                                    + file
-                                                    + " has no keys: it is a witness', or older than version 0.2. "
-                                                    + MbrKeys.HOW_TO_GET));
+            MbrKeys keys = MbrKeys.in(text).orElseThrow(() -> noKeys(file));
             keys.issuer().save(sealed);
             CertificateAuthority members =
                     CertificateAuthority.open(

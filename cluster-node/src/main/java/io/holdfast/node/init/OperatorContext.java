@@ -1,6 +1,7 @@
 package io.holdfast.node.init;
 
 import io.holdfast.agent.DurableFile;
+import io.holdfast.agent.FormatOneIdentity;
 import io.holdfast.node.api.SitesView;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
@@ -123,7 +124,9 @@ public record OperatorContext(
      * @throws FormatException with the place
      */
     public static OperatorContext read(Path file) throws IOException {
-        return parse(Files.readString(file), file);
+        OperatorContext context = parse(Files.readString(file), file);
+        FormatOneIdentity.refuse(context.identity(), "The operator's context " + file);
+        return context;
     }
 
     /** The context that a file with this text would be. */
