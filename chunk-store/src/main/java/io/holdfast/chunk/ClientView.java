@@ -9,15 +9,12 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -138,35 +135,6 @@ public final class ClientView {
         }
     }
 
-    /**
-     * What a session at a member of a pool may know of its client's own.
-     *
-     * @param pieces which of them it may add
-     * @param chunks which of those below them count as held, if they are. No other is looked for
-     * @param reading held while a read is checked, which may walk all the pieces; one for all sessions of a client
-     */
-    public record InPool(
-            Predicate<PieceHeader> pieces,
-            Predicate<ChunkId> chunks,
-            StandIn standIn,
-            Lock reading) {
-        /** Where this member stands in for nobody. */
-        public InPool(Predicate<PieceHeader> pieces, Predicate<ChunkId> chunks, Lock reading) {
-            this(pieces, chunks, StandIn.NONE, reading);
-        }
-    }
-
-    /**
-     * More that counts as held while other members are silent.
-     *
-     * @param pieces the PIECE frames for which the client itself has sent this member such chunks
-     * @param chunks which count below these
-     */
-    public record StandIn(Predicate<ChunkId> pieces, Predicate<ChunkId> chunks) {
-        /** Nothing more. */
-        public static final StandIn NONE = new StandIn(_ -> false, _ -> false);
-    }
-
     private final Frames frames;
     private final Set<ChunkId> pieces = new LinkedHashSet<>();
     private final List<ChunkId> unwalked = new ArrayList<>();
@@ -179,7 +147,7 @@ public final class ClientView {
     private boolean whole = true;
     private long generation;
     private final boolean pooled;
-    private final InPool pool;
+    private final Lock reading;
     private @Nullable NamedElsewhere elsewhere;
 
     /**
@@ -195,12 +163,13 @@ public final class ClientView {
     /**
      * As {@link #ClientView(Frames, List)}.
      *
-     * @param pool where the store is a member of one. Then a piece is made by {@link #prove}, and a chunk is pinned only when it
+     * @param poolLock present where the store is a member of a pool; one for all sessions of a client, and held while a read is checked,
+     *     which may walk all the pieces. In a pool a piece is made by {@link #prove}, and a chunk is pinned only when it
      *     is asked for: each backup would else keep here what this member has handed over
      */
-    public ClientView(Frames frames, List<ChunkId> pieces, Optional<InPool> pool) {
-        this.pooled = pool.isPresent();
-        this.pool = pool.orElse(new InPool(_ -> true, _ -> true, new ReentrantLock()));
+    public ClientView(Frames frames, List<ChunkId> pieces, Optional<Lock> poolLock) {
+        this.pooled = poolLock.isPresent();
+        this.reading = poolLock.orElseGet(ReentrantLock::new);
         this.frames = frames;
         this.generation = frames.generation();
         this.provenAt = generation;
@@ -223,17 +192,18 @@ public final class ClientView {
      * Adds pieces that the client has named, now or when it reported a job, where they are its own: what it
      * has backed up before, and what an interrupted backup had sent.
      *
-     * @param client whose session this is
+     * @param usable whether a piece is the client's, and one to build on
      * @param named ids of PIECE frames
-     * @return which of them are here and are the client's; bit i stands for {@code named.get(i)}
+     * @return which of them are here and usable; bit i stands for {@code named.get(i)}
      */
-    public synchronized BitSet add(UUID client, List<ChunkId> named) throws IOException {
+    public synchronized BitSet add(List<ChunkId> named, Predicate<PieceHeader> usable)
+            throws IOException {
         BitSet added = new BitSet(named.size());
         for (int i = 0; i < named.size(); i++) {
             int number = frames.find(named.get(i));
             if (number >= 0
                     && frames.kind(number) == FrameKind.PIECE
-                    && isOf(client, named.get(i))) {
+                    && isUsable(named.get(i), usable)) {
                 add(named.get(i));
                 added.set(i);
             }
@@ -241,12 +211,9 @@ public final class ClientView {
         return added;
     }
 
-    private boolean isOf(UUID client, ChunkId piece) throws IOException {
+    private boolean isUsable(ChunkId piece, Predicate<PieceHeader> usable) throws IOException {
         try {
-            PieceHeader header = PieceHeader.parse(frames.read(piece));
-            return header.record().client().equals(client)
-                    && pool.pieces().test(header)
-                    && frames.number(piece) >= 0;
+            return usable.test(PieceHeader.parse(frames.read(piece))) && frames.number(piece) >= 0;
         } catch (StoreException.Corrupt | StoreException.Missing e) {
             return false; // nobody can say whose it is
         }
@@ -374,24 +341,17 @@ public final class ClientView {
         if (unwalked.isEmpty()) {
             return;
         }
-        Map<Boolean, List<ChunkId>> stoodIn =
-                unwalked.stream().collect(Collectors.partitioningBy(pool.standIn().pieces()));
+        List<ChunkId> roots = List.copyOf(unwalked);
         unwalked.clear();
         try {
-            // First, as each node is walked once. And pinned: else they might stay just where
-            // somebody else needs them.
-            walk(
-                    stoodIn.getOrDefault(true, List.of()),
-                    id -> pool.standIn().chunks().test(id) ? frames.number(id) : node(id));
-            walk(stoodIn.getOrDefault(false, List.of()), this::walkedTo);
+            Reach.from(
+                    held(roots, frames::number),
+                    frame -> held(children(frame), this::walkedTo),
+                    below);
         } catch (IOException | RuntimeException e) {
             whole = false; // nodes are known whose children were never looked at
             throw e;
         }
-    }
-
-    private void walk(List<ChunkId> roots, ToIntFunction<ChunkId> numbers) throws IOException {
-        Reach.from(held(roots, frames::number), frame -> held(children(frame), numbers), below);
     }
 
     private List<ChunkId> children(int frame) throws IOException {
@@ -419,16 +379,8 @@ public final class ClientView {
         if (!pooled) {
             return frames.number(id);
         }
-        if (!pool.chunks().test(id)) {
-            return node(id);
-        }
         int found = frames.find(id);
         return found < 0 || frames.kind(found) == FrameKind.DATA ? found : frames.number(id);
-    }
-
-    private int node(ChunkId id) {
-        int number = frames.find(id);
-        return number >= 0 && frames.kind(number) == FrameKind.NODE ? frames.number(id) : -1;
     }
 
     /**
@@ -465,13 +417,13 @@ public final class ClientView {
     }
 
     private boolean inTurn(Check check) throws IOException {
-        pool.reading().lock();
+        reading.lock();
         try {
             synchronized (this) {
                 return check.run();
             }
         } finally {
-            pool.reading().unlock();
+            reading.unlock();
         }
     }
 

@@ -3,7 +3,6 @@ package io.holdfast.chunk;
 import io.holdfast.chunk.gc.EndedJobs;
 import io.holdfast.chunk.gc.FrameSet;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -32,28 +31,10 @@ public interface Pooling {
         return false;
     }
 
-    /**
-     * Told before a PIECE frame is appended, or when a store has proved one alone.
-     *
-     * @param map by which this member's share of it was proved; empty where that is no matter
-     * @param absent the members that its sender had left out
-     * @param own whether that was in a session of its client
-     */
-    default void keeps(ChunkId piece, String map, Set<String> absent, boolean own) {}
-
-    /** What a backup that opens its session now may find here of its client's own. */
-    default Sight sight(Instant ordered) {
-        return new Sight(_ -> true, _ -> true, ClientView.StandIn.NONE);
+    /** Whether a backup may build on this piece of its client. */
+    default boolean mayBuildOn(PieceHeader piece) {
+        return true;
     }
-
-    /**
-     * What a backup may build on at this member. Of other pieces the member may lack its share, or sweep it.
-     *
-     * @param pieces the PIECE frames that it may build on
-     * @param chunks those below them of which it may learn that they are here
-     */
-    record Sight(
-            Predicate<ChunkId> pieces, Predicate<ChunkId> chunks, ClientView.StandIn standIn) {}
 
     /** False while this member does not know that it has its share, or another one is silent or hurt. */
     default boolean isSound() {

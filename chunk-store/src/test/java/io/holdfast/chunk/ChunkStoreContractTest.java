@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -410,7 +411,7 @@ public abstract class ChunkStoreContractTest {
                     }
                 };
         ClientView view = new ClientView(frames, List.of());
-        assertThat(view.add(OTHER, foreign).isEmpty()).isTrue();
+        assertThat(view.add(foreign, of(OTHER)).isEmpty()).isTrue();
         assertThat(view.missing(foreign).cardinality()).isEqualTo(foreign.size());
         assertThatThrownBy(() -> view.read(foreign.getFirst()))
                 .isInstanceOf(StoreException.Missing.class);
@@ -479,9 +480,9 @@ public abstract class ChunkStoreContractTest {
         ChunkId data = Samples.id(own.getFirst());
         ClientView view = new ClientView(store.frames(OTHER), List.of());
         List<ChunkId> named = List.of(data, piece, ChunkId.of(new byte[32]));
-        assertThat(view.add(OTHER, named).isEmpty()).isTrue();
+        assertThat(view.add(named, of(OTHER)).isEmpty()).isTrue();
         assertThat(view.missing(List.of(data)).isEmpty()).isFalse();
-        assertThat(view.add(Samples.CLIENT, named).stream()).containsExactly(1);
+        assertThat(view.add(named, of(Samples.CLIENT)).stream()).containsExactly(1);
         assertThat(view.missing(List.of(data)).isEmpty()).isTrue();
     }
 
@@ -498,5 +499,9 @@ public abstract class ChunkStoreContractTest {
         byte[] again = own.get(1);
         send(view, again);
         assertThat(view.commit(own.getLast())).isEmpty();
+    }
+
+    private static Predicate<PieceHeader> of(UUID client) {
+        return header -> header.record().client().equals(client);
     }
 }

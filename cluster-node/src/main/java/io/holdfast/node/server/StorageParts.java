@@ -123,7 +123,6 @@ final class StorageParts {
                                 config.data().resolve("grid"),
                                 alarms,
                                 clock));
-        pooled.leveller().remembersIn(config.data().resolve("ship"));
         begin = tempo -> shipping.alongside(() -> pooled.follow(tempo));
         StoreCare own =
                 own(

@@ -18,7 +18,6 @@ import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
-import io.holdfast.chunk.Pooling;
 import io.holdfast.chunk.ShareProof;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
@@ -31,7 +30,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /** How a storage takes a piece: alone, or with the other members of its pool ({@link PoolCommit}). Thread-safe. */
 final class Commits {
@@ -39,7 +37,6 @@ final class Commits {
     private static final int MOST_WALKED = 8;
 
     private final String self;
-    private final Supplier<Pooling> pooling;
     private final ContextCheck check;
     private final Sessions sessions;
     private final OrderedPieces orders;
@@ -50,13 +47,11 @@ final class Commits {
     /** @param self the id in this storage's certificate */
     Commits(
             String self,
-            Supplier<Pooling> pooling,
             ContextCheck check,
             Sessions sessions,
             Alarms alarms,
             LongSupplier nanoClock) {
         this.self = self;
-        this.pooling = pooling;
         this.check = check;
         this.sessions = sessions;
         this.orders = new OrderedPieces(alarms);
@@ -195,14 +190,9 @@ final class Commits {
             require(this::stays, true);
         }
         byte[] frame = request.getFrame().toByteArray();
-        boolean own = session.purpose == Purpose.BACKUP;
-        if (!own) {
-            pooling.get().keeps(piece.id(), "", Set.of(), false);
-        }
+
         List<ChunkId> missing = session.walk(() -> proofs.commit(session.store, frame));
-        if (own && missing.isEmpty()) {
-            pooling.get().keeps(piece.id(), "", Set.of(), true);
-        }
+
         return CommitPieceReply.newBuilder().setMissing(Wire.bytes(missing)).build();
     }
 
@@ -246,12 +236,7 @@ final class Commits {
             return ProveShareReply.getDefaultInstance();
         }
         if (request.getKeep()) {
-            pooling.get()
-                    .keeps(
-                            piece.id(),
-                            session.ticket.getPool(),
-                            Set.copyOf(request.getAbsentList()),
-                            session.purpose == Purpose.BACKUP);
+
             session.store.keep(request.getFrame().toByteArray());
             return ProveShareReply.getDefaultInstance();
         }

@@ -7,6 +7,7 @@ import io.holdfast.chunk.Filler;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.Mender;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.ShareProof;
 import io.holdfast.chunk.gc.FrameSet;
 import java.io.IOException;
@@ -15,8 +16,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.locks.Lock;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** A storage's store as one session may use it. Thread-safe. */
@@ -129,11 +130,10 @@ interface SessionStore {
             List<ChunkId> pieces,
             boolean content,
             Mender.Budget budget,
-            Optional<ClientView.InPool> pool) {
+            Optional<Lock> pool) {
         return new OfClient(
                 new Discreet(store.mendedFrames(session, budget)),
                 pieces,
-                new UUID(0, 0),
                 List.of(),
                 _ -> false,
                 content,
@@ -146,22 +146,20 @@ interface SessionStore {
      * @param client whose session this is
      * @param pieces that its ticket names. Agents have told the cluster of them, so each is looked at, whose
      *     it is
-     * @param seen the pieces that it may build on, if they are the client's
      */
     static SessionStore writing(
             ChunkStore store,
             UUID session,
             UUID client,
             List<ChunkId> pieces,
-            Predicate<ChunkId> seen,
             Mender.Budget budget,
-            Optional<ClientView.InPool> pool) {
+            Optional<Lock> pool) {
         return new OfClient(
                 new Discreet(store.mendedFrames(session, budget)),
                 List.of(),
-                client,
                 pieces,
-                seen,
+                piece ->
+                        piece.record().client().equals(client) && store.pooling().mayBuildOn(piece),
                 false,
                 pool);
     }
@@ -172,28 +170,25 @@ interface SessionStore {
         private static final int AHEAD = 32;
 
         private final ClientView.Frames frames;
-        private final Optional<ClientView.InPool> pool;
+        private final Optional<Lock> pool;
         private volatile ClientView view;
         private volatile @Nullable UUID ended;
-        private final UUID client;
-        private final Predicate<ChunkId> seen;
+        private final Predicate<PieceHeader> usable;
         private final boolean content;
         private List<ChunkId> named;
 
         private OfClient(
                 ClientView.Frames frames,
                 List<ChunkId> pieces,
-                UUID client,
                 List<ChunkId> named,
-                Predicate<ChunkId> seen,
+                Predicate<PieceHeader> usable,
                 boolean content,
-                Optional<ClientView.InPool> pool) {
+                Optional<Lock> pool) {
             this.frames = new WhileOpen(frames);
             this.view = new ClientView(this.frames, pieces, pool);
             this.pool = pool;
-            this.client = client;
             this.named = named;
-            this.seen = seen;
+            this.usable = usable;
             this.content = content;
         }
 
@@ -227,7 +222,7 @@ interface SessionStore {
             ClientView now = view;
             requireOpen();
             if (!named.isEmpty()) {
-                var _ = now.add(client, named.stream().filter(seen).toList());
+                var _ = now.add(named, usable);
                 named = List.of();
             }
             return now;
@@ -246,14 +241,7 @@ interface SessionStore {
 
         @Override
         public BitSet know(List<ChunkId> pieces) throws IOException {
-            int[] places =
-                    IntStream.range(0, pieces.size())
-                            .filter(i -> seen.test(pieces.get(i)))
-                            .toArray();
-            BitSet known = new BitSet();
-            view().add(client, IntStream.of(places).mapToObj(pieces::get).toList()).stream()
-                    .forEach(i -> known.set(places[i]));
-            return known;
+            return view().add(pieces, usable);
         }
 
         @Override

@@ -45,9 +45,7 @@ import io.holdfast.agent.wire.Tickets;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.LogPosition;
-import io.holdfast.chunk.Pooling;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
@@ -56,7 +54,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
@@ -66,6 +63,7 @@ import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -211,9 +209,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         this::begin,
                         store::release,
                         alarms);
-        this.commits =
-                new Commits(
-                        tls.identity().id(), store::pooling, check, sessions, alarms, nanoClock);
+        this.commits = new Commits(tls.identity().id(), check, sessions, alarms, nanoClock);
         this.buffers = new BufferPool(limits.putStreams());
         this.sweeper =
                 Executors.newSingleThreadScheduledExecutor(
@@ -495,48 +491,21 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         List<ChunkId> pieces = Wire.chunkIds(ticket.getPieces(), Tickets.MAX_PIECES);
         // Also without a map: who restores so is given the chunks of the other members by this one.
         boolean pooled = !ticket.getPool().isEmpty() || store.pooling().isPooled();
-        return switch (purpose) {
-            case REPLICATE -> SessionStore.whole(store, session);
-            case RESTORE ->
-                    SessionStore.reading(
-                            store,
-                            session,
-                            pieces,
-                            !ticket.getNamesOnly(),
-                            budgets.of(ticket.getAgent()),
-                            pooled
-                                    ? Optional.of(
-                                            new ClientView.InPool(
-                                                    _ -> true,
-                                                    _ -> !ticket.getNamesOnly(),
-                                                    budgets.of(ticket.getAgent())
-                                                            .lock(Exclusive.POOL_READ)))
-                                    : Optional.empty());
-            default -> {
-                // Not the ticket's own time: a client gets a new ticket whenever it hangs up.
-                Instant ordered =
-                        Instant.EPOCH.plus(
-                                ticket.getFields().getBackupTimeMicros(), ChronoUnit.MICROS);
-                Pooling.Sight sight = store.pooling().sight(ordered);
-                yield SessionStore.writing(
+        if (purpose == Purpose.REPLICATE) {
+            return SessionStore.whole(store, session);
+        }
+        ClientBudget budget = budgets.of(ticket.getAgent());
+        Optional<Lock> pool =
+                pooled ? Optional.of(budget.lock(Exclusive.POOL_READ)) : Optional.empty();
+        return purpose == Purpose.RESTORE
+                ? SessionStore.reading(store, session, pieces, !ticket.getNamesOnly(), budget, pool)
+                : SessionStore.writing(
                         store,
                         session,
                         Wire.uuid(ticket.getClient(), "client id"),
                         pieces,
-                        sight.pieces(),
-                        budgets.of(ticket.getAgent()),
-                        pooled ? Optional.of(inPool(ticket, sight)) : Optional.empty());
-            }
-        };
-    }
-
-    /** Whatever the clocks say, a backup does not see its own job's piece come to a member that it has left out. */
-    private ClientView.InPool inPool(TicketBody ticket, Pooling.Sight sight) {
-        return new ClientView.InPool(
-                piece -> piece.part() || !ticket.getJob().equals(Wire.bytes(piece.job())),
-                sight.chunks(),
-                sight.standIn(),
-                budgets.of(ticket.getAgent()).lock(Exclusive.POOL_READ));
+                        budget,
+                        pool);
     }
 
     private OpenSessionReply open(OpenSessionRequest request) {

@@ -192,7 +192,6 @@ final class Fetching implements AutoCloseable {
 
                 fetchBelow(piece);
                 takeSpace(1, piece.frame().length);
-                store.pooling().keeps(piece.id(), "", Set.of(), false);
                 frames.appendPiece(piece.frame());
             }
         }

@@ -5,7 +5,6 @@ import io.holdfast.agent.storage.Answers;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.ClientView;
 import io.holdfast.chunk.CollectedStore;
 import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.PieceHeader;
@@ -18,9 +17,7 @@ import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,7 +34,6 @@ import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,7 +62,6 @@ public final class Leveller implements Pooling, AutoCloseable {
     private final Function<PoolMap.Member, MemberClient> dial;
     private final Mender.Other far;
     private final Sources near;
-    private final Arrivals arrivals;
     private final IntSupplier writers;
     private final InstantSource clock;
     private final Passes passes;
@@ -76,7 +71,6 @@ public final class Leveller implements Pooling, AutoCloseable {
     private volatile Map<String, PoolStanding> heard = Map.of();
     private volatile Found result = Found.NONE;
     private volatile boolean healing;
-    private volatile Optional<LevelMark> noted = Optional.empty();
 
     /** Set by a mark that has brought nodes: chunks may have been hidden below them. */
     private volatile boolean lookAgain;
@@ -112,10 +106,7 @@ public final class Leveller implements Pooling, AutoCloseable {
             InstantSource clock,
             LongSupplier nanos) {
         this.near = new Sources(this::others, nanos);
-        this.arrivals = new Arrivals(self, store, record, clock);
-        this.passes =
-                new Passes(
-                        self, store, record, dial, arrivals, this::listen, this::isSilent, nanos);
+        this.passes = new Passes(self, store, record, dial, this::listen, this::isSilent, nanos);
         this.self = self;
         this.store = store;
         this.record = record;
@@ -123,15 +114,6 @@ public final class Leveller implements Pooling, AutoCloseable {
         this.far = far;
         this.writers = writers;
         this.clock = clock;
-    }
-
-    /** Keeps in a folder which pieces a backup may not build on after a start; before the store is served. */
-    public void remembersIn(Path folder) {
-        noted = Optional.of(new LevelMark(folder, store));
-    }
-
-    private void recall() {
-        noted.ifPresent(file -> file.recall(isPooled(), arrivals::doubts));
     }
 
     /** The pool, unless this storage is all of it, or no member. */
@@ -270,30 +252,16 @@ public final class Leveller implements Pooling, AutoCloseable {
         return pool().filter(pool -> !pool.map().isOwner(self, id.prefix())).isPresent();
     }
 
+    /**
+     * Not on a piece that has expired, or that nobody vouches for: the session would pin it here, while the others sweep their shares.
+     * Whether this member has its share of a piece is proved when the backup names it.
+     */
     @Override
-    public void keeps(ChunkId piece, String map, Set<String> absent, boolean own) {
-        arrivals.keeps(piece, map, absent, own);
-    }
-
-    /** A chunk is told of where this member owns it; or stands in, and the client itself has sent it here. */
-    @Override
-    public Sight sight(Instant ordered) {
-        Optional<PoolResource> pool = record.pool();
-        if (pool.isEmpty()) {
-            return Pooling.super.sight(ordered);
-        }
-        recall();
-        PoolMap map = pool.get().map();
-        Set<String> silent =
-                map.nodes().stream().filter(this::isSilent).collect(Collectors.toSet());
-        return new Sight(
-                arrivals.seenBy(pool.get(), ordered, this::lacksShareOf),
-                chunk -> map.isOwner(self, chunk.prefix()),
-                silent.isEmpty()
-                        ? ClientView.StandIn.NONE
-                        : new ClientView.StandIn(
-                                arrivals.stoodIn(map, silent),
-                                chunk -> map.owner(chunk.prefix(), silent).node().equals(self)));
+    public boolean mayBuildOn(PieceHeader piece) {
+        return record.pool().isEmpty()
+                || piece.part()
+                || record.ended().wants(piece, clock.instant())
+                        && record.wordOn(piece) == PoolRecord.Word.VOUCHED;
     }
 
     /** The PIECE frames of which it should have a share by now: those that the record names, and older ones that it has. */
@@ -485,7 +453,6 @@ public final class Leveller implements Pooling, AutoCloseable {
                         piece -> record.ended().wants(piece, clock.instant()),
                         passes.seen,
                         arrears)) {
-            recall();
             now =
                     passes.make(
                             pool,
@@ -517,9 +484,6 @@ public final class Leveller implements Pooling, AutoCloseable {
                 && !now.trouble().equals(result.trouble())
                 && rounds.isOpen()) {
             now.trouble().forEach(one -> LOG.warn("Storage {} {}", self, one));
-        }
-        if (noted.isPresent()) {
-            noted.get().note(pool, now);
         }
         result = now;
         healing = false;

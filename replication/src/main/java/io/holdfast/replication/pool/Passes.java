@@ -49,7 +49,6 @@ final class Passes {
     private final CollectedStore store;
     private final PoolRecord record;
     private final Function<PoolMap.Member, MemberClient> dial;
-    private final Arrivals arrivals;
     private final Function<PoolResource, Map<String, PoolStanding>> listen;
     private final Predicate<String> isSilent;
     private final Map<String, MemberClient.Cursor> cursors = new HashMap<>();
@@ -76,7 +75,6 @@ final class Passes {
             CollectedStore store,
             PoolRecord record,
             Function<PoolMap.Member, MemberClient> dial,
-            Arrivals arrivals,
             Function<PoolResource, Map<String, PoolStanding>> listen,
             Predicate<String> isSilent,
             LongSupplier nanos) {
@@ -85,7 +83,6 @@ final class Passes {
         this.store = store;
         this.record = record;
         this.dial = dial;
-        this.arrivals = arrivals;
         this.listen = listen;
         this.isSilent = isSilent;
     }
@@ -340,11 +337,8 @@ final class Passes {
                                 + ", which the pool has not. Who joins needs an empty store: move its folder away, then: holdfast storage give-up --help");
             }
             long began = nanos.getAsLong();
-            if (!arrears.has(id) && fetching.complete(piece.get())) {
-                arrivals.levelled(id, pool);
-            } else {
+            if (arrears.has(id) || !fetching.complete(piece.get())) {
                 skipped.add(id);
-                arrivals.lacks(id);
                 tried += before.skipped().contains(id) ? nanos.getAsLong() - began : 0;
             }
         }

@@ -146,41 +146,6 @@ class PoolTest {
         assertNobodyHas(guess);
     }
 
-    /** The first store has all that was backed up before the pool, until that is swept. */
-    @Test
-    void aThiefDoesNotLearnWhatAFormerOwnerStillHas() throws IOException {
-        pool.wish("a");
-        pool.settle();
-        pool.backUp(piece);
-        pool.wish("a", "b", "c");
-        pool.settle();
-        TestFrames.Piece guess = TestFrames.ofAnother(2, piece.chunks());
-        ChunkId his = pool.backUp(guess);
-        List<ChunkId> others = ids(shareOf("b", piece.chunks()));
-        assertThat(others).allMatch(pool.at("a").store::holds);
-
-        pool.at("b").kill(); // as he pretends: the others have not noticed
-        pool.at("c").kill();
-        try (TestPool.Job job = pool.begin(TestFrames.ofAnother(3, 1), List.of(his))) {
-            assertThat(job.pool().missing(job.session(), others).cardinality())
-                    .isEqualTo(others.size());
-            job.pool().read(job.session(), his);
-            job.pool().read(job.session(), Frame.id(guess.node()));
-            assertThatThrownBy(() -> job.pool().read(job.session(), others.getFirst()))
-                    .hasMessageEndingWith("is not in this store");
-        }
-    }
-
-    @Test
-    void aJobDoesNotWatchItsPieceComeToAMember() throws IOException {
-        ChunkId header = pool.backUp(piece);
-        try (TestPool.Job same = pool.begin(piece, List.of());
-                TestPool.Job next = pool.begin(TestFrames.piece(2, 1, 1), List.of())) {
-            assertThat(same.pool().know(same.session(), List.of(header)).get(0)).isFalse();
-            assertThat(next.pool().know(next.session(), List.of(header)).get(0)).isTrue();
-        }
-    }
-
     @Test
     void whileAMemberIsSilentBackupsBuildOnEachOther() throws IOException {
         ChunkId before = pool.backUp(piece);

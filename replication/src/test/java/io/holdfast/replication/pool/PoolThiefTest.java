@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.Ticket;
 import io.holdfast.agent.proto.v1.TicketBody;
-import io.holdfast.agent.storage.PoolClient;
 import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.wire.RemoteException;
@@ -33,7 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What one stolen client may not learn of a pool of a, b and c, and not do to it. */
+/** What one compromised client cannot do to a pool of a, b and c, and which pieces a backup builds on there. */
 @Tag("slow")
 class PoolThiefTest {
     @TempDir Path folder;
@@ -70,15 +69,8 @@ class PoolThiefTest {
         return ids.size() - job.pool().missing(job.session(), ids).cardinality();
     }
 
-    /** Lets a victim have the guesses that c owns, and takes c out. */
+    /** Takes c out; the others have none of its chunks yet. */
     private void changeOwners() throws IOException {
-        pool.backUp(
-                TestFrames.piece(
-                        2,
-                        guess.chunks().stream()
-                                .filter(chunk ->
-                                        pool.record.map().isOwner("c", Frame.id(chunk).prefix()))
-                                .toList()));
         pool.wish("a", "b");
         pool.settle();
     }
@@ -159,48 +151,14 @@ class PoolThiefTest {
     }
 
     @Test
-    void theNextJobDoesNotWatchAPieceComeToAMember() throws IOException {
-        try (TestPool.Job job = pool.beginAt(guess, "a")) {
-            job.send(guess.below());
-            assertThat(job.commit(guess)).isEmpty();
-        }
-        try (TestPool.Job job = nextJob("a", "b", "c")) {
-            pool.settle();
-            assertThat(pool.at("b").store.holds(header)).isTrue();
-            assertThat(knows(job, header)).isFalse();
-        }
-        try (TestPool.Job job = nextJob("a", "b", "c")) {
-            assertThat(knows(job, header)).isTrue();
-        }
-    }
-
-    @Test
-    void noJobSeesAPartThatTheOtherSiteHasSent() throws IOException {
-        TestFrames.Piece part = TestFrames.asPart(guess);
-        PoolClient shipper = pool.client(PeerIdentity.STORAGE, "d1", pool.record.map());
-        try (TestPool.Job job = new TestPool.Job(shipper, shipper.replicate(UUID.randomUUID()))) {
-            job.send(part.below());
-            assertThat(job.commit(part)).isEmpty();
-        }
-        try (TestPool.Job job = nextJob("a", "b", "c")) {
-            assertThat(told(job, Frame.id(part.header()))).isZero();
-        }
-    }
-
-    @Test
-    void aPartIsBuiltOnUntilItsChunksHaveOtherOwners() throws IOException {
+    void aPartIsBuiltOnWhileEachOwnerHasItsShare() throws IOException {
         ChunkId part = pool.backUp(TestFrames.asPart(guess));
         try (TestPool.Job job = nextJob("a", "b", "c")) {
             assertThat(knows(job, part)).isTrue();
         }
         changeOwners();
         try (TestPool.Job job = nextJob("a", "b")) {
-            assertThat(told(job, part)).isZero();
-        }
-        pool.wish("a");
-        pool.settle();
-        try (TestPool.Job job = nextJob("a")) {
-            assertThat(told(job, part)).isZero();
+            assertThat(knows(job, part)).isFalse();
         }
     }
 
@@ -212,49 +170,12 @@ class PoolThiefTest {
             assertThat(job.commit(guess)).isEmpty();
         }
         try (TestPool.Job job = nextJob("a", "b")) {
-            assertThat(told(job, header)).isZero();
+            assertThat(knows(job, header)).isFalse();
         }
         pool.settle();
         try (TestPool.Job job = nextJob("a", "b")) {
+            assertThat(knows(job, header)).isTrue();
             assertThat(told(job, header)).isEqualTo(guess.chunks().size());
-        }
-    }
-
-    private void restart(String... members) throws IOException {
-        for (String member : members) {
-            pool.at(member).kill();
-            pool.at(member).start();
-        }
-    }
-
-    @Test
-    void aMemberThatStartsTellsNothingOfAPieceThatItHasNotLevelled() throws IOException {
-        try (TestPool.Job job = pool.begin(guess, List.of())) {
-            job.send(guess.below());
-            changeOwners();
-            assertThat(job.commit(guess)).isEmpty();
-        }
-        restart("a", "b");
-        try (TestPool.Job job = nextJob("a", "b")) {
-            assertThat(told(job, header)).isZero();
-        }
-        pool.settle();
-        restart("a", "b");
-        try (TestPool.Job job = nextJob("a", "b")) {
-            assertThat(told(job, header))
-                    .as("no backup waits for the first pass")
-                    .isEqualTo(guess.chunks().size());
-        }
-    }
-
-    @Test
-    void norOfOneThatWasInArrears() throws IOException {
-        comeBackHollow();
-        pool.backUp(TestFrames.piece(2, guess.chunks()));
-        pool.nobodys.clear();
-        restart("b", "c");
-        try (TestPool.Job job = nextJob("b", "c")) {
-            assertThat(told(job, header)).isZero();
         }
     }
 
@@ -315,25 +236,12 @@ class PoolThiefTest {
     }
 
     @Test
-    void norDoesItSayThatAnotherClientHasItsChunks() throws IOException {
+    void noBackupBuildsOnAPieceThatNobodyVouchesFor() throws IOException {
         pool.backUp(TestFrames.piece(2, guess.chunks()));
         comeBackHollow();
         assertThat(pool.holds(guess)).isTrue();
         try (TestPool.Job job = nextJob("a", "b", "c")) {
             assertThat(told(job, header)).isZero();
-        }
-    }
-
-    @Test
-    void aNewTicketOfTheSameJobSeesNoMore() throws IOException {
-        try (TestPool.Job job = pool.beginAt(guess, "a")) {
-            job.send(guess.below());
-            assertThat(job.commit(guess)).isEmpty();
-        }
-        TestFrames.Piece next = TestFrames.ofAnother(2, 1);
-        pool.settle();
-        try (TestPool.Job job = pool.begin(next, List.of())) {
-            assertThat(knows(job, header)).isFalse();
         }
     }
 
@@ -414,32 +322,8 @@ class PoolThiefTest {
         assertThatThrownBy(pool.at("a")::collect).hasMessageContaining("Refused to mark");
     }
 
-    private int ownedBy(String member) {
-        return (int)
-                guess.chunks().stream()
-                        .filter(chunk ->
-                                pool.record.map().isOwner(member, Frame.id(chunk).prefix()))
-                        .count();
-    }
-
-    /** A victim sends the guesses while b is silent. */
-    private void standInsTellOfNone() throws IOException {
-        pool.at("b").kill();
-        pool.settle();
-        pool.backUp(TestFrames.piece(2, guess.chunks()));
-        try (TestPool.Job job = nextJob("a", "c")) {
-            assertThat(told(job, header)).isEqualTo(ownedBy("a") + ownedBy("c"));
-        }
-    }
-
     @Test
-    void aStandInTellsNothingOfWhatOthersHaveSentIt() throws IOException {
-        pool.backUp(guess);
-        standInsTellOfNone();
-    }
-
-    @Test
-    void butOfWhatTheClientHasSentItUntilThatIsSwept() throws IOException {
+    void aBackupBuildsOnWhatStandInsHaveUntilThatIsSwept() throws IOException {
         pool.at("b").kill();
         pool.backUp(guess);
         pool.settle();
@@ -449,27 +333,10 @@ class PoolThiefTest {
         pool.at("b").start();
         pool.settle();
         pool.collect();
-        standInsTellOfNone();
-    }
-
-    /** It has fetched its next share, and of its present one it has what others have sent. */
-    @Test
-    void aMemberOfAPoolThatMovesTellsNothingOfAShareThatItHasNotFetched() throws IOException {
-        pool.wish("a", "b");
+        pool.at("b").kill();
         pool.settle();
-        pool.backUp(TestFrames.piece(2, guess.chunks()));
-        pool.wish("a", "b", "c");
-        try (TestPool.Job job = pool.beginAt(guess, "a")) {
-            job.send(guess.below());
-            assertThat(job.commit(guess)).isEmpty();
-        }
-        pool.running().forEach(pool::pass);
-        try (TestPool.Job job = nextJob("a", "b")) {
-            assertThat(told(job, header)).isEqualTo(ownedBy("a"));
-        }
-        pool.settle();
-        try (TestPool.Job job = nextJob("a", "b", "c")) {
-            assertThat(knows(job, header)).isTrue();
+        try (TestPool.Job job = nextJob("a", "c")) {
+            assertThat(knows(job, header)).isFalse();
         }
     }
 

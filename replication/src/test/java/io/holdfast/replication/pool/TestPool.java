@@ -191,7 +191,6 @@ final class TestPool implements AutoCloseable {
                             service::writers,
                             InstantSource.system(),
                             () -> System.nanoTime() + skipped.toNanos());
-            leveller.remembersIn(folder.resolve(node + "-marks"));
             store.poolWith(leveller);
             store.mendWith(new Mender(sized, leveller.sources(), piece -> budget(payer(piece))));
             host =
