@@ -2,6 +2,7 @@ package io.holdfast.grid;
 
 import io.holdfast.agent.Listening;
 import io.holdfast.agent.tls.ConnectionLimiter;
+import java.io.ByteArrayInputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -10,10 +11,8 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -25,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The ports of one Ignite node, which has none of its own. Who does not come from a member's address is accepted and closed. Who
- * does, shakes hands here, within the bounds of a {@link ConnectionLimiter} and in its {@link Turn}. Only whom the {@link Door} lets in is handed on.
+ * does, shakes hands here, within the bounds of a {@link ConnectionLimiter}. Only whom the {@link Door} lets in is handed on.
  * Thread-safe.
  */
 final class Porch implements AutoCloseable {
@@ -38,7 +37,6 @@ final class Porch implements AutoCloseable {
     private final SSLContext tls;
     private final String host;
     private final Predicate<InetAddress> ofMember;
-    private final Map<InetAddress, Semaphore> turns = new ConcurrentHashMap<>();
     private final Set<ServerSocket> ports = ConcurrentHashMap.newKeySet();
 
     /** The plain sockets: closing one of those never waits. */
@@ -106,26 +104,15 @@ final class Porch implements AutoCloseable {
             try {
                 Socket socket = server.accept();
                 if (ofMember.test(socket.getInetAddress())) {
-                    Turn turn =
-                            new Turn(
-                                    turns.computeIfAbsent(
-                                            socket.getInetAddress(), _ -> new Semaphore(1, true)),
-                                    socket);
                     var connection =
-                            limiter.accept(
-                                    socket.getRemoteSocketAddress(),
-                                    () -> {
-                                        drop(socket);
-                                        turn.cancel();
-                                    });
+                            limiter.accept(socket.getRemoteSocketAddress(), () -> drop(socket));
                     if (connection == null) {
                         drop(socket);
                         continue;
                     }
-                    // Turn paces the address, and lets a member in during a flood from its host.
-                    connection.exemptFromRate();
+
                     hold(socket);
-                    Thread.startVirtualThread(() -> greet(socket, turn, connection, members));
+                    Thread.startVirtualThread(() -> greet(socket, connection, members));
                     continue;
                 }
                 drop(socket);
@@ -146,24 +133,26 @@ final class Porch implements AutoCloseable {
     }
 
     private void greet(
-            Socket plain,
-            Turn turn,
-            ConnectionLimiter.Connection connection,
-            Consumer<SSLSocket> members) {
+            Socket plain, ConnectionLimiter.Connection connection, Consumer<SSLSocket> members) {
         SSLSocket socket;
         try {
             plain.setTcpNoDelay(true);
             plain.setSoTimeout(HANDSHAKE_MILLIS);
-            socket = (SSLSocket) tls.getSocketFactory().createSocket(plain, turn.begin(), true);
+            // A peer that says nothing gets no buffers.
+            var first = new ByteArrayInputStream(plain.getInputStream().readNBytes(1));
+            socket = (SSLSocket) tls.getSocketFactory().createSocket(plain, first, true);
             socket.setEnabledProtocols(PROTOCOLS);
             socket.setNeedClientAuth(true);
             socket.startHandshake();
             socket.setSoTimeout(0);
+            var _ =
+                    connection.authenticate(
+                            "member at " + plain.getInetAddress().getHostAddress(),
+                            ConnectionLimiter.MAX_PENDING);
         } catch (IOException | RuntimeException refused) {
             drop(plain);
             return;
         } finally {
-            turn.end();
             connection.release();
         }
         open.removeIf(Socket::isClosed);

@@ -307,7 +307,7 @@ class IgniteGridTest {
         }
     }
 
-    /** At both ports and without any certificate: from a stranger's address, and from that of the member who joins. */
+    /** At both ports and without any certificate: from a stranger's address, and from another member's. */
     @Test
     @Timeout(300)
     void aMemberGetsInWhileSomebodyFloods() throws Exception {
@@ -318,7 +318,7 @@ class IgniteGridTest {
         AtomicLong made = new AtomicLong();
         List<Thread> floods = new ArrayList<>();
         for (int port : List.of(Grid.PORT, Grid.PORT + 1)) {
-            for (String from : List.of(STRANGER, B)) {
+            for (String from : List.of(STRANGER, A)) {
                 floods.add(
                         Thread.ofPlatform().daemon().start(() -> flood(from, port, going, made)));
             }

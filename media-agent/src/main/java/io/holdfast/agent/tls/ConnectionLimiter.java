@@ -218,14 +218,6 @@ public final class ConnectionLimiter implements AutoCloseable {
             }
         }
 
-        /** Refunds the address whether or not the peer will authenticate, for a port that paces handshakes itself. */
-        public void exemptFromRate() {
-            synchronized (ConnectionLimiter.this) {
-                handshakes.refund(address, tokens);
-                tokens = 0;
-            }
-        }
-
         /** Whether {@code authenticate} has succeeded. */
         public boolean isAuthenticated() {
             return authenticated;
