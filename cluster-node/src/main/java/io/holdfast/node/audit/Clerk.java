@@ -16,11 +16,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,7 +48,6 @@ public final class Clerk implements AutoCloseable {
     /** Parts whose files are not what the record proves, each with the time from which to ask for it. */
     private final Map<Long, Instant> wanted = new java.util.concurrent.ConcurrentSkipListMap<>();
 
-    private final Set<String> upgraded = new HashSet<>();
     private final Object entering = new Object();
     private List<String> asked = List.of();
     private AuditChain filed = AuditChain.EMPTY;
@@ -265,32 +262,10 @@ public final class Clerk implements AutoCloseable {
     void enter(String node, List<NotedDeed> deeds, boolean carried) throws IOException {
         synchronized (entering) {
             AuditChain chain = file();
-            if (chain.size() == 0) {
-                fellows.others().forEach(this::requireUpgraded);
-            } else if (deeds.stream().allMatch(d -> chain.has(d, carried))) {
+            if (chain.size() > 0 && deeds.stream().allMatch(d -> chain.has(d, carried))) {
                 return;
             }
             fellows.submit(new Command.DeedsNoted(node, deeds, carried));
-        }
-    }
-
-    /** An older program would stop at the first deeds in its log. */
-    private void requireUpgraded(String node) {
-        try {
-            if (!upgraded.contains(node) && fellows.isThere(node)) {
-                var _ = fellows.ask(node).audit(AuditApi.AuditFilter.newest(1));
-                upgraded.add(node);
-            }
-        } catch (ApiException e) {
-            LOG.debug("node {} knows no audit log: {}", node, e.getMessage());
-        }
-        if (!upgraded.contains(node)) {
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE,
-                    "The audit log begins when every node has shown that its program knows it, and node "
-                            + node
-                            + " has not",
-                    "Start or upgrade it; see: holdfast upgrade --check");
         }
     }
 

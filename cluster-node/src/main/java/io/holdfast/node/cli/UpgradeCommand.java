@@ -2,7 +2,6 @@ package io.holdfast.node.cli;
 
 import io.holdfast.node.api.StatusView;
 import io.holdfast.standard.Release;
-import java.util.List;
 import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -37,34 +36,12 @@ final class UpgradeCommand extends ApiCommand {
                 UpgradePlan.of(
                         Release.CURRENT,
                         Release.OLDEST_PEER,
-                        members(cluster, status),
+                        status.members(),
                         status.activeSite(),
                         status.replication(),
                         status.openJobs());
         output.result(plan, show(plan));
         return plan.obstacles().isEmpty() ? ExitCode.DONE : ExitCode.REFUSED;
-    }
-
-    /** A leader of 0.1 names no versions; any newer node names those of all. */
-    private static List<StatusView.Member> members(ClusterClient cluster, StatusView status) {
-        if (hasVersions(status.members())) {
-            return status.members();
-        }
-        return cluster.look(cluster.context().nodes()).stream()
-                .filter(seen -> answers(status, seen))
-                .map(seen -> seen.api().status().members())
-                .filter(UpgradeCommand::hasVersions)
-                .findFirst()
-                .orElse(status.members());
-    }
-
-    private static boolean answers(StatusView status, ClusterClient.Seen seen) {
-        return status.members().stream()
-                .anyMatch(m -> m.reachable() && m.node().equals(seen.node().id()));
-    }
-
-    private static boolean hasVersions(List<StatusView.Member> members) {
-        return members.stream().anyMatch(member -> member.version() != null);
     }
 
     private static String show(UpgradePlan plan) {

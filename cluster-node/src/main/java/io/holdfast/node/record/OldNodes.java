@@ -1,11 +1,10 @@
 package io.holdfast.node.record;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.init.ClientDomain;
 import io.holdfast.replication.state.Command;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
-import io.holdfast.standard.ScheduleResource;
-import io.holdfast.standard.Source;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -20,22 +19,11 @@ public final class OldNodes {
     /** Where no node is asked. */
     public static final OldNodes NONE = new OldNodes(Map::of);
 
-    private static final Release SECOND = new Release(0, 2, 0);
-
     private final Supplier<Map<String, String>> versions;
 
     /** @param versions of the other nodes that answer now, by id, as they say it */
     public OldNodes(Supplier<Map<String, String>> versions) {
         this.versions = versions;
-    }
-
-    /** Whether all the other nodes, which are so many, answer that they run a later release than the first. */
-    public boolean areNone(int others) {
-        return versions.get().values().stream()
-                        .flatMap(said -> Release.parse(said).stream())
-                        .filter(runs -> runs.compareTo(SECOND) >= 0)
-                        .count()
-                >= others;
     }
 
     /** Refuses a command that some node could not follow. @throws ApiException REFUSED, naming the node */
@@ -66,38 +54,13 @@ public final class OldNodes {
                 });
     }
 
-    /** The first release that knows all of a resource; empty when every one does. */
+    /** The first release that knows all of a resource; empty when {@link Release#OLDEST_PEER} does. */
     private static Optional<Release> since(Resource resource) {
-        return switch (resource.type()) {
-            case ACCOUNT,
-                    ALERT,
-                    APPROVAL,
-                    CONTACT,
-                    FOUR_EYES,
-                    GROUP_RESTORE,
-                    INVITATION,
-                    METHOD,
-                    OWNER,
-                    OWNER_NOTE,
-                    POOL,
-                    PORTAL,
-                    SIGN_ON,
-                    VENDOR,
-                    VERDICT ->
-                    Optional.of(SECOND);
-            case CLIENT ->
-                    Optional.of(SECOND)
-                            .filter(_ ->
-                                    "true".equals(resource.info().get("snapshot"))
-                                            || resource.info()
-                                                    .getOrDefault("sourcePath", "")
-                                                    .lines()
-                                                    .anyMatch(Source::isNamed));
-            case SCHEDULE ->
-                    Optional.of(SECOND).filter(_ -> ScheduleResource.of(resource).holdsBack());
-            case DEVICE -> Optional.of(SECOND).filter(_ -> resource.info().containsKey("storages"));
-            case CATALOG, DOMAIN_KEY, GROUP, OPERATOR, POLICY, REHEARSAL, REPLICATION, REVOCATION ->
-                    Optional.empty();
-        };
+        // A leader of 0.2 would not bring the move to the client's agents, and their backups would
+        // fail.
+        return resource.type() == Resource.Type.CLIENT
+                        && resource.optional().containsKey(ClientDomain.MOVE)
+                ? Optional.of(new Release(0, 3, 0))
+                : Optional.empty();
     }
 }

@@ -54,7 +54,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -594,12 +593,7 @@ public final class LeaderServices implements SitePorts.Services, RaftEvents, Aut
     @Override
     public boolean isLevel() {
         long index = log.appliedIndex();
-        int nodes = Stream.of(Site.values()).mapToInt(at -> mbr.get().allNodes(at).size()).sum();
-        // An older node would refuse the move's entry for any piece, also one that is down now.
-        return (log.oldNodes().areNone(nodes - 1)
-                                ? log.state().awaitedPieces()
-                                : log.state().unprotectedPieces())
-                        .isEmpty()
+        return log.state().awaitedPieces().isEmpty()
                 && pump.round()
                 && log.protectedIndex() >= index;
     }
