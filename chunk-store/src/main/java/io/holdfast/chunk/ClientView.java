@@ -22,8 +22,7 @@ import org.jspecify.annotations.Nullable;
  * pieces. Any other frame is answered as missing, so a client can neither read nor commit another client's data by its id.
  * What only others have is sent once more, and stored once.
  *
- * <p>A frame counts as sent from its {@linkplain #acknowledge acknowledgement} on. So all that a view knows is durable, and
- * no lookup has to wait for an fsync.
+ * <p>Lookups find only durable frames, so a frame that was sent counts as missing until the store has synced it.
  *
  * <p>The pieces are walked when the first question needs it: every NODE below them is read once. Memory is
  * a few {@link FrameSet}s of the frames that it knows. A reader need not wait for that: it may read a piece, and then what
@@ -237,23 +236,22 @@ public final class ClientView {
     }
 
     private boolean knows(int number) {
-        return number >= 0 && (sent.contains(number) || below.contains(number));
+        synchronized (sent) {
+            return number >= 0 && (sent.contains(number) || below.contains(number));
+        }
     }
 
     /**
-     * Takes a DATA or NODE frame. No answer of the view changes by that.
+     * Takes a DATA or NODE frame; not durable yet. Does not wait for a walk.
      *
-     * @return its number, for {@link #acknowledge}
      * @throws StoreException.Corrupt when it is not a frame
      * @throws IllegalArgumentException for a PIECE
      */
-    public int append(byte[] frame, int offset, int length) throws IOException {
-        return frames.append(frame, offset, length);
-    }
-
-    /** Knows these appended frames from now on, all at one moment. A sync of the store has begun after them, and ended. */
-    public synchronized void acknowledge(FrameSet numbers) {
-        sent.addAll(numbers);
+    public void append(byte[] frame, int offset, int length) throws IOException {
+        int number = frames.append(frame, offset, length);
+        synchronized (sent) {
+            sent.add(number);
+        }
     }
 
     /**

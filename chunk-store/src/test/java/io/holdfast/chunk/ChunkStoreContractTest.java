@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.chunk.ChunkStore.Tailed;
-import io.holdfast.chunk.gc.FrameSet;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -349,36 +348,23 @@ public abstract class ChunkStoreContractTest {
     }
 
     private void send(ClientView view, byte[] frame) throws Exception {
-        FrameSet sent = new FrameSet();
-        sent.add(view.append(frame, 0, frame.length));
+        view.append(frame, 0, frame.length);
         store.sync();
-        view.acknowledge(sent);
     }
 
     /** A commit does not sync, so a view must know no frame that is not durable. */
     @Test
-    void noAnswerOfAViewChangesBeforeAFrameIsAcknowledged() throws Exception {
-        List<byte[]> others = committed(6, 1);
-        byte[] piece = others.getLast();
-        ChunkId root = PieceHeader.parse(piece).root();
-        List<byte[]> sent = new ArrayList<>(others.subList(0, others.size() - 1));
-        sent.add(Samples.pieceFrames(7, 1).getFirst());
-        List<ChunkId> ids = sent.stream().map(Samples::id).toList();
+    void aViewKnowsAFrameThatItSentOnceThatIsDurable() throws Exception {
+        List<byte[]> frames = new ArrayList<>(Samples.pieceFrames(7, 1));
+        byte[] piece = frames.removeLast();
         ClientView view = new ClientView(store.frames(OTHER), List.of());
-        FrameSet pending = new FrameSet();
-        for (byte[] frame : sent) {
-            pending.add(view.append(frame, 0, frame.length));
+        for (byte[] frame : frames) {
+            view.append(frame, 0, frame.length);
         }
-        var question = new ShareProof.Question(_ -> true, OTHER, new BitSet());
-        for (boolean synced : List.of(false, true)) {
-            assertThat(view.missing(ids).cardinality()).isEqualTo(ids.size());
-            assertThat(view.commit(piece)).containsExactly(root);
-            assertThat(view.prove(root, question).missing()).containsExactly(root);
-            assertThatThrownBy(() -> view.read(root)).isInstanceOf(StoreException.Missing.class);
-            assertThat(store.holds(ids.getLast())).isEqualTo(synced);
-            store.sync();
-        }
-        view.acknowledge(pending);
+        List<ChunkId> ids = frames.stream().map(Samples::id).toList();
+        assertThat(view.missing(ids).cardinality()).isEqualTo(ids.size());
+        assertThat(view.commit(piece)).containsExactly(PieceHeader.parse(piece).root());
+        store.sync();
         assertThat(view.missing(ids).isEmpty()).isTrue();
         assertThat(view.commit(piece)).isEmpty();
     }

@@ -56,14 +56,13 @@ class FolderChunkStoreTest extends ChunkStoreContractTest {
         }
     }
 
-    /** They are pinned all the same. */
     @Test
-    void framesThatWereNeverAcknowledgedCountInTheMemoryOfAView() throws Exception {
+    void pinsCountInTheMemoryOfAView() throws Exception {
         ClientView view = new ClientView(store.frames(Samples.SESSION), List.of());
         byte[] frame = Samples.dataFrame(sealer, 1, 1);
         for (int i = 0; i < 600; i++) {
             ByteBuffer.wrap(frame).putInt(frame.length - 4, i);
-            view.append(frame, 0, frame.length);
+            store.append(Samples.SESSION, frame, 0, frame.length);
         }
         assertThat(view.bytes()).isGreaterThan(2048);
         store.release(Samples.SESSION);

@@ -15,7 +15,6 @@ import io.holdfast.chunk.Filler;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.chunk.gc.FrameSet;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -31,8 +30,6 @@ import org.slf4j.LoggerFactory;
  * gather for the next. When too much of the sender is not yet durable, the stream waits for its own fsync.
  *
  * <p>However a stream ends, what it has appended is synced before its place is free for another one.
- *
- * <p>An agent's session knows a frame from its acknowledgement on.
  */
 final class PutHandler implements StreamObserver<PutFrames> {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
@@ -59,7 +56,6 @@ final class PutHandler implements StreamObserver<PutFrames> {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private Sessions.@Nullable Use use;
-    private FrameSet pending = new FrameSet();
     private long appended;
     private long durable;
     private long told;
@@ -140,17 +136,12 @@ final class PutHandler implements StreamObserver<PutFrames> {
         session.send(bytes, frameBytes);
         takeSpace(frames.count(), bytes);
         budget.release(Resource.SERVER_TIME, frameBytes * ServerTime.NANOS_PER_BYTE);
-        FrameSet taken = new FrameSet();
         offered = appended + frames.count();
         for (int i = 0; i < frames.count(); i++) {
-            int number = session.store.append(frames.buffer, frames.offset(i), frames.length(i));
-            if (number >= 0) {
-                taken.add(number);
-            }
+            session.store.append(frames.buffer, frames.offset(i), frames.length(i));
         }
         lock.lock();
         try {
-            pending.addAll(taken);
             appended += frames.count();
             chargeUnsynced(bytes);
             changed.signalAll();
@@ -354,20 +345,16 @@ final class PutHandler implements StreamObserver<PutFrames> {
     }
 
     private void syncOnce(Sessions.Session session) throws IOException {
-        FrameSet covered;
         long target;
         long bytes;
         lock.lock();
         try {
             target = appended;
             bytes = unsyncedBytes;
-            covered = pending;
-            pending = new FrameSet();
         } finally {
             lock.unlock();
         }
         store.sync();
-        session.store.acknowledge(covered);
         sessions.weigh(session);
         lock.lock();
         try {

@@ -9,7 +9,6 @@ import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.Mender;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.ShareProof;
-import io.holdfast.chunk.gc.FrameSet;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.Collection;
@@ -28,11 +27,8 @@ interface SessionStore {
     /** Which of these the session lacks. */
     BitSet missing(List<ChunkId> ids) throws IOException;
 
-    /** Takes a DATA or NODE frame, not durable yet. @return its number, for {@link #acknowledge}; -1 where the session needs none */
-    int append(byte[] frame, int offset, int length) throws IOException;
-
-    /** Says that the sender hears now of these frames, which are durable; see {@link ClientView#acknowledge}. */
-    default void acknowledge(FrameSet pending) {}
+    /** Takes a DATA or NODE frame, not durable yet. */
+    void append(byte[] frame, int offset, int length) throws IOException;
 
     /** Makes a piece, or answers what it lacks. */
     List<ChunkId> commit(byte[] pieceFrame) throws IOException;
@@ -81,11 +77,10 @@ interface SessionStore {
             }
 
             @Override
-            public int append(byte[] frame, int offset, int length) throws IOException {
+            public void append(byte[] frame, int offset, int length) throws IOException {
                 if (!Filler.is(Frame.parse(frame, offset, length))) {
                     var _ = store.append(session, frame, offset, length);
                 }
-                return -1;
             }
 
             @Override
@@ -250,13 +245,8 @@ interface SessionStore {
         }
 
         @Override
-        public int append(byte[] frame, int offset, int length) throws IOException {
-            return view.append(frame, offset, length);
-        }
-
-        @Override
-        public void acknowledge(FrameSet pending) {
-            view.acknowledge(pending);
+        public void append(byte[] frame, int offset, int length) throws IOException {
+            view.append(frame, offset, length);
         }
 
         @Override

@@ -3,7 +3,6 @@ package io.holdfast.agent.piece;
 import io.holdfast.agent.storage.FrameSink;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientView;
-import io.holdfast.chunk.gc.FrameSet;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import java.io.IOException;
 import java.util.BitSet;
@@ -66,10 +65,8 @@ public final class FakeStorage implements JobStorage {
         beforePut.run();
         synchronized (this) {
             puts++;
-            FrameSet sent = new FrameSet();
-            sent.add(view.append(frame, 0, frame.length));
+            view.append(frame, 0, frame.length);
             store.sync();
-            view.acknowledge(sent);
         }
     }
 

@@ -228,10 +228,9 @@ abstract class StorageContract {
 
     /** A commit does not sync, so a session must know no frame that is not durable. */
     @Test
-    void aFrameIsKnownFromItsAcknowledgementOn() throws Exception {
+    void aFrameIsKnownOnceItIsDurable() throws Exception {
         List<byte[]> frames = List.of(TestFrames.data(1, 100), TestFrames.data(2, 100));
         List<ChunkId> ids = frames.stream().map(TestFrames::id).toList();
-        putAll(agent(), backup(agent()), frames.subList(0, 1));
         StorageClient evil = client(PeerIdentity.AGENT, "evil");
         StorageSession session =
                 evil.openSession(
@@ -250,8 +249,6 @@ abstract class StorageContract {
             put.flush();
             syncing.get(20, TimeUnit.SECONDS);
             try {
-                assertThat(evil.missing(session, ids).stream()).containsExactly(0, 1);
-                store.inner.sync();
                 assertThat(evil.missing(session, ids).stream()).containsExactly(0, 1);
                 for (ChunkId id : ids) {
                     assertThat(refused(() -> evil.read(session, id), ErrorDetail.Code.NOT_FOUND))
