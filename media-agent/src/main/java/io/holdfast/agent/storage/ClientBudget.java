@@ -70,7 +70,7 @@ public final class ClientBudget implements Mender.Budget {
 
     private final ClientBudgets all;
     private final boolean client;
-    private final long[] used = new long[Resource.values().length];
+    private final Map<Resource, Long> used = new EnumMap<>(Resource.class);
     private final Map<Exclusive, Lock> locks = new EnumMap<>(Exclusive.class);
 
     /** All bytes sent, under {@link #SENT}; and under the label of a space, what was taken of its last tenth. */
@@ -123,7 +123,7 @@ public final class ClientBudget implements Mender.Budget {
         if (!allows(resource, amount) || !all.tryAdd(resource, amount, client)) {
             return false;
         }
-        used[resource.ordinal()] += amount;
+        used.merge(resource, amount, Long::sum);
         return true;
     }
 
@@ -166,10 +166,11 @@ public final class ClientBudget implements Mender.Budget {
     synchronized void charge(Resource resource, long amount) {
         long now = used(resource) + amount;
         // Without a bound on the debt, an hour of parallel calls would throttle a client for days.
-        used[resource.ordinal()] =
+        used.put(
+                resource,
                 resource == Resource.SERVER_TIME
                         ? Math.clamp(now, 0, limit(resource) / 5 * 6)
-                        : now;
+                        : now);
         all.add(resource, amount, client);
     }
 
@@ -189,10 +190,10 @@ public final class ClientBudget implements Mender.Budget {
         if (resource == Resource.SERVER_TIME) {
             long now = all.now();
             long refill = (now - timeRefilledAt) / all.limits.clients();
-            used[resource.ordinal()] = Math.max(0, used[resource.ordinal()] - refill);
+            used.computeIfPresent(resource, (_, nanos) -> Math.max(0, nanos - refill));
             timeRefilledAt = now;
         }
-        return used[resource.ordinal()];
+        return used.getOrDefault(resource, 0L);
     }
 
     long limit(Resource resource) {

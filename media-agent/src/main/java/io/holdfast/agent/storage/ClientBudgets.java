@@ -1,5 +1,6 @@
 package io.holdfast.agent.storage;
 
+import com.google.common.collect.Maps;
 import io.holdfast.agent.storage.ClientBudget.Resource;
 import io.holdfast.agent.tls.PeerIdentity;
 import java.time.Instant;
@@ -42,8 +43,8 @@ public final class ClientBudgets {
 
     private final Map<String, ClientBudget> clients = new ConcurrentHashMap<>();
     private final Map<PeerIdentity, ClientBudget> nodes = new ConcurrentHashMap<>();
-    private final long[] held = new long[Resource.values().length];
-    private final long[] refusals = new long[Resource.values().length];
+    private final Map<Resource, Long> held = new EnumMap<>(Resource.class);
+    private final Map<Resource, Long> refusals = new EnumMap<>(Resource.class);
     private long clientSessions;
     private volatile @Nullable List<Sender> most;
     private volatile @Nullable Refusal lastRefusal;
@@ -85,7 +86,7 @@ public final class ClientBudgets {
 
     /** Adds to the total of a resource, unless that exceeds the storage's limit. */
     synchronized boolean tryAdd(Resource resource, long amount, boolean client) {
-        if (held[resource.ordinal()] + amount > limits.total(resource)) {
+        if (held.getOrDefault(resource, 0L) + amount > limits.total(resource)) {
             return false;
         }
         add(resource, amount, client);
@@ -94,7 +95,7 @@ public final class ClientBudgets {
 
     synchronized void add(Resource resource, long amount, boolean client) {
         // Time is not held, so it has no total.
-        held[resource.ordinal()] += resource == Resource.SERVER_TIME ? 0 : amount;
+        held.merge(resource, resource == Resource.SERVER_TIME ? 0 : amount, Long::sum);
         clientSessions += resource == Resource.SESSIONS && client ? amount : 0;
     }
 
@@ -104,16 +105,13 @@ public final class ClientBudgets {
     }
 
     synchronized void countRefusal(Resource resource) {
-        refusals[resource.ordinal()]++;
+        refusals.merge(resource, 1L, Long::sum);
     }
 
     /** How often a budget was exceeded since the process began, for each resource. */
     public synchronized Map<Resource, Long> refusals() {
-        Map<Resource, Long> all = new EnumMap<>(Resource.class);
-        for (Resource resource : Resource.values()) {
-            all.put(resource, refusals[resource.ordinal()]);
-        }
-        return all;
+        return Maps.toMap(
+                List.of(Resource.values()), resource -> refusals.getOrDefault(resource, 0L));
     }
 
     /** Notes that a backup was refused for want of space while the disk had so much free. */

@@ -116,7 +116,7 @@ public final class HandshakeLimiter {
         return bucket(address).debtNanos > 2 * BURST * TOKEN_NANOS;
     }
 
-    /** Counts a connection whose token is not refunded. @param peer empty when unknown */
+    /** Counts a connection whose token is not refunded. The peer is empty when unknown. */
     synchronized void failed(String address, String peer) {
         Bucket bucket = bucket(address);
         bucket.failures = Math.min(BURST, bucket.failures + 1);
