@@ -7,12 +7,14 @@ import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.storage.ClientBudgets;
 import io.holdfast.agent.storage.Space;
+import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageLimits;
 import io.holdfast.agent.storage.StorageService;
 import io.holdfast.agent.tls.GrpcServerHost;
 import io.holdfast.agent.tls.GrpcTls;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
+import io.holdfast.agent.wire.Wire;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
@@ -159,8 +161,11 @@ class FloodBeforeFailbackTest {
                 new Shipper(
                         other,
                         "peer",
-                        channel,
-                        TestCluster.CLUSTER,
+                        new StorageClient(
+                                channel,
+                                Wire.contexts(TestCluster.CLUSTER, () -> TestCluster.FIRST),
+                                new StorageClient.Options(
+                                        Duration.ofSeconds(20), Duration.ofSeconds(20), 1 << 20)),
                         () -> TestCluster.FIRST,
                         folder.resolve("cursors"),
                         new ShipOptions(

@@ -1,6 +1,5 @@
 package io.holdfast.replication.ship;
 
-import io.grpc.Channel;
 import io.grpc.Context;
 import io.holdfast.agent.storage.PoolClient;
 import io.holdfast.agent.storage.Storage;
@@ -8,7 +7,6 @@ import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageSession;
 import io.holdfast.agent.storage.StoreStatus;
 import io.holdfast.agent.wire.RemoteException;
-import io.holdfast.agent.wire.Wire;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.FrameKind;
@@ -127,32 +125,11 @@ public final class Shipper implements AutoCloseable {
      *
      * @param local the store to follow
      * @param peerName the peer's address, for people
-     * @param peer a channel to it, which stays the caller's
-     * @param cluster of both
+     * @param peer a storage or a pool; its channels stay the caller's
      * @param epoch this site's epoch, asked for every call
      * @param cursorFolder where the cursor is kept
      * @param clock for the time of the last contact
      */
-    public Shipper(
-            ChunkStore local,
-            String peerName,
-            Channel peer,
-            UUID cluster,
-            Supplier<Epoch> epoch,
-            Path cursorFolder,
-            ShipOptions options,
-            InstantSource clock) {
-        this(
-                local,
-                peerName,
-                new StorageClient(peer, Wire.contexts(cluster, epoch), options.ofClient()),
-                epoch,
-                cursorFolder,
-                options,
-                clock);
-    }
-
-    /** The same for a peer that may be a pool. */
     public Shipper(
             ChunkStore local,
             String peerName,

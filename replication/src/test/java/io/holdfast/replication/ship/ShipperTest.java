@@ -144,8 +144,7 @@ class ShipperTest {
                 new Shipper(
                         from,
                         "127.0.0.1:" + host.port(),
-                        channel,
-                        CLUSTER,
+                        new StorageClient(channel, Wire.contexts(CLUSTER, now), options.ofClient()),
                         now,
                         folder.resolve("cursors"),
                         options,
