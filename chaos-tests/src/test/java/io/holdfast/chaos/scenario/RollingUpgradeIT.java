@@ -182,11 +182,21 @@ class RollingUpgradeIT {
                         .formatted(OLD));
         String key = scene.folder.resolve("acme").toString();
         String zip = folder + ".zip";
-        oldCommand.shown("method", "keygen", "acme", "--dir", scene.folder.toString());
-        oldCommand.shown("method", "sign", folder.toString(), "--key", key + ".key", "--out", zip);
+        runOld("method", "keygen", "acme", "--dir", scene.folder.toString());
+        runOld("method", "sign", folder.toString(), "--key", key + ".key", "--out", zip);
         oldCommand.shown("method", "trust", key + ".pem");
         oldCommand.shown("method", "add", zip);
         oldCommand.shown("method", "push", Scene.CLIENT);
+    }
+
+    /** For commands of the old release that take no context. */
+    private void runOld(String... args) throws Exception {
+        ProcessBuilder command = new ProcessBuilder(old.resolve("holdfast").toString());
+        command.command().addAll(List.of(args));
+        command.environment().put("HOLDFAST_NO_BUILD", "1");
+        Process process = command.redirectErrorStream(true).start();
+        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(said).isZero();
     }
 
     private static void assertNewestBackupIsBy(Scene scene, String method) throws Exception {
