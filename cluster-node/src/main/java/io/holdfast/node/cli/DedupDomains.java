@@ -207,7 +207,7 @@ final class DedupDomains {
         lines.add(
                 "The next backup of "
                         + name
-                        + " is sent whole. Its older backups stay restorable.");
+                        + " is sent whole, unless it has backups in that domain already. Its older backups stay restorable.");
         lines.add(
                 "Its agents get the new key when a node next reaches them. One that is older than 0.3 makes no backup until it is upgraded or enrolled again.");
         for (Site site :
