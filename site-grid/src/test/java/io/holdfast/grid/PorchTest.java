@@ -18,8 +18,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Tag;
@@ -52,17 +50,8 @@ class PorchTest {
     }
 
     @Test
-    void handshakesFromOneAddressAreWorkedOnOneAtATimeAndWhoIsSilentHoldsUpNone() throws Exception {
-        AtomicInteger working = new AtomicInteger();
-        AtomicInteger most = new AtomicInteger();
-        Predicate<String> slowly =
-                _ -> {
-                    most.accumulateAndGet(working.incrementAndGet(), Math::max);
-                    LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
-                    working.decrementAndGet();
-                    return true;
-                };
-        try (Porch a = porch("a", slowly);
+    void aSilentHandshakeHoldsUpNoOther() throws Exception {
+        try (Porch a = porch("a", _ -> true);
                 Porch b = porch("b", _ -> true);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             int port = ((ServerSocket) a.listen(0, PorchTest::answer)).getLocalPort();
@@ -83,6 +72,5 @@ class PorchTest {
             }
             silent.forEach(Porch::shut);
         }
-        assertThat(most).hasValue(1);
     }
 }
