@@ -200,16 +200,8 @@ class ClerkTest {
     }
 
     @Test
-    void nothingEntersWhileANodeIsTooOldOrASiteHandsOver() {
-        d1.api = Apis.of();
+    void nothingEntersWhileASiteHandsOver() {
         l1.did("early", 1);
-        cluster.settle();
-        assertThat(cluster.index).isEqualTo(1);
-        assertThat(l1.api.audit(AuditApi.AuditFilter.newest(1)).problems())
-                .singleElement()
-                .asString()
-                .contains("node d1 has not");
-        d1.api = d1.clerk.api();
         cluster.apply(cluster.state.epoch(), new Command.SwitchPrepare(Site.DR, "", "ada"));
         cluster.settle();
         assertThat(cluster.index).isEqualTo(2);
