@@ -6,7 +6,7 @@ import io.grpc.ManagedChannel;
 import io.holdfast.agent.epoch.EpochGuard;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.storage.ClientBudgets;
-import io.holdfast.agent.storage.Space;
+import io.holdfast.agent.storage.FreeSpace;
 import io.holdfast.agent.storage.StorageClient;
 import io.holdfast.agent.storage.StorageLimits;
 import io.holdfast.agent.storage.StorageService;
@@ -197,7 +197,7 @@ class FloodBeforeFailbackTest {
         ClientBudgets budgets =
                 new ClientBudgets(
                         StorageLimits.DEFAULT,
-                        resource -> Space.of(store.usage(), resource),
+                        resource -> FreeSpace.of(store.usage(), resource),
                         System::nanoTime,
                         Instant.EPOCH);
         Scrub scrub =

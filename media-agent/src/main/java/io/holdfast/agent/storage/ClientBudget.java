@@ -15,7 +15,7 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * What one client may take of a storage, in all its sessions: a quarter of each {@link Resource}, and space by the rule of
- * {@link Space}. Nodes and storages have a budget, too, which ends only where the storage's own limit does. See ADR 35.
+ * {@link FreeSpace}. Nodes and storages have a budget, too, which ends only where the storage's own limit does. See ADR 35.
  *
  * <p>Call {@link #tryAcquire} before a resource is used, or {@link #charge} where the amount is known only afterwards, and
  * {@link #release} when the use ends. Space is not released, but forgotten after {@value DailyCounts#DAYS} days; server time comes
@@ -110,7 +110,7 @@ public final class ClientBudget implements Mender.Budget {
         return acquired;
     }
 
-    private synchronized boolean tryTake(Resource resource, Space space, long amount) {
+    private synchronized boolean tryTake(Resource resource, FreeSpace space, long amount) {
         if (!space.admits(amount, sum(resource.label(), DailyCounts.DAYS))) {
             return false;
         }

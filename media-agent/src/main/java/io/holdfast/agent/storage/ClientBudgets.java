@@ -35,7 +35,7 @@ public final class ClientBudgets {
     private record Refusal(long at, long freeBytes) {}
 
     final StorageLimits limits;
-    private final Function<Resource, Space> spaces;
+    private final Function<Resource, FreeSpace> spaces;
     private final LongSupplier nanoClock;
 
     /** From that clock to nanoseconds since 1970, which mean the same to the next process. */
@@ -52,7 +52,7 @@ public final class ClientBudgets {
     /** @param spaces at any time, what is free of {@link Resource#STORED_BYTES} and {@link Resource#INDEX_ENTRIES} */
     public ClientBudgets(
             StorageLimits limits,
-            Function<Resource, Space> spaces,
+            Function<Resource, FreeSpace> spaces,
             LongSupplier nanoClock,
             Instant now) {
         this.limits = limits;
@@ -80,7 +80,7 @@ public final class ClientBudgets {
         return nanoClock.getAsLong() + offset;
     }
 
-    Space space(Resource resource) {
+    FreeSpace space(Resource resource) {
         return spaces.apply(resource);
     }
 

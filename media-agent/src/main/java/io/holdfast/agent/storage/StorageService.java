@@ -197,7 +197,7 @@ public final class StorageService implements BindableService, JobSessions, AutoC
         this.budgets =
                 new ClientBudgets(
                         limits,
-                        resource -> Space.of(store.usage(), resource),
+                        resource -> FreeSpace.of(store.usage(), resource),
                         nanoClock,
                         Instant.now());
         this.time = new ServerTime(budgets, alarms, LockSupport::parkNanos);

@@ -36,7 +36,7 @@ class ClientBudgetTest {
 
     private ClientBudgets budgets() {
         return new ClientBudgets(
-                StorageLimits.DEFAULT, _ -> new Space(free, DISK), () -> nanos, Instant.EPOCH);
+                StorageLimits.DEFAULT, _ -> new FreeSpace(free, DISK), () -> nanos, Instant.EPOCH);
     }
 
     /** Sends in steps until all is sent, or one is refused. @return the bytes sent */

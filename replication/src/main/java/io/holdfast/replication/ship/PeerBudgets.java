@@ -3,7 +3,7 @@ package io.holdfast.replication.ship;
 import io.holdfast.agent.storage.ClientBudget;
 import io.holdfast.agent.storage.ClientBudget.Resource;
 import io.holdfast.agent.storage.ClientBudgets;
-import io.holdfast.agent.storage.Space;
+import io.holdfast.agent.storage.FreeSpace;
 import io.holdfast.agent.storage.StorageLimits;
 import io.holdfast.agent.storage.StoreStatus;
 import java.time.Duration;
@@ -12,7 +12,7 @@ import java.util.UUID;
 import java.util.function.LongSupplier;
 
 /**
- * Applies the rule for {@link Space} to the other site's store, which may be the smaller one, and cannot tell whose frames it gets.
+ * Applies the rule for {@link FreeSpace} to the other site's store, which may be the smaller one, and cannot tell whose frames it gets.
  * The log's order knows no clients, so it has one {@link ClientBudget}; and it stays out of the last tenth unless that covers all of the
  * backlog. While it waits, complete backups go on ({@link Overtaker}), each from a budget of its client.
  *
@@ -39,8 +39,8 @@ final class PeerBudgets {
     private long backlog;
 
     // As the peer has told them, less what was sent since.
-    private Space disk = new Space(0, 0);
-    private Space index = new Space(0, 0);
+    private FreeSpace disk = new FreeSpace(0, 0);
+    private FreeSpace index = new FreeSpace(0, 0);
 
     private volatile String complaint = "";
 
@@ -66,8 +66,8 @@ final class PeerBudgets {
         heard = true;
         heardAt = nanos.getAsLong();
         members = peer.members();
-        disk = new Space(peer.roomBytes() / members, peer.diskBytes() / members);
-        index = Space.ofIndex(peer.frames() / members, peer.freeFrames() / members);
+        disk = new FreeSpace(peer.roomBytes() / members, peer.diskBytes() / members);
+        index = FreeSpace.ofIndex(peer.frames() / members, peer.freeFrames() / members);
     }
 
     /** Takes space for a frame that is about to be sent for a client or the {@link #LOG}; false when it must wait. */
@@ -79,8 +79,8 @@ final class PeerBudgets {
                         && (!isLog || disk.inLastTenth(bytes) == 0 || coversBacklog());
         boolean fits = fitsDisk && budget.tryStore(1, bytes);
         if (fits) {
-            disk = new Space(disk.free() - bytes, disk.total());
-            index = new Space(index.free() - 1, index.total());
+            disk = new FreeSpace(disk.free() - bytes, disk.total());
+            index = new FreeSpace(index.free() - 1, index.total());
         }
         if (isLog) {
             backlog = Math.max(0, backlog - (fits ? bytes : 0));

@@ -7,17 +7,17 @@ import io.holdfast.chunk.ChunkStore;
  * What is free of a disk, in bytes, or of an index, in entries; and the one rule for it: <b>in the last tenth, a client may take
  * half of what is free</b>. That is, it must leave more than it has taken of that tenth within {@value DailyCounts#DAYS} days. See ADR 35.
  */
-public record Space(long free, long total) {
+public record FreeSpace(long free, long total) {
     /** A store's disk, without the reserve of its node, or its index. */
-    public static Space of(ChunkStore.Usage usage, ClientBudget.Resource resource) {
+    public static FreeSpace of(ChunkStore.Usage usage, ClientBudget.Resource resource) {
         return resource == ClientBudget.Resource.STORED_BYTES
-                ? new Space(usage.clientBytes(), usage.diskBytes())
+                ? new FreeSpace(usage.clientBytes(), usage.diskBytes())
                 : ofIndex(usage.frames(), usage.freeFrames());
     }
 
     /** An index that has so many entries, and room for so many more. */
-    public static Space ofIndex(long frames, long freeFrames) {
-        return new Space(freeFrames, LongMath.saturatedAdd(frames, freeFrames));
+    public static FreeSpace ofIndex(long frames, long freeFrames) {
+        return new FreeSpace(freeFrames, LongMath.saturatedAdd(frames, freeFrames));
     }
 
     /** How much of an amount would come out of the last tenth. */
