@@ -146,7 +146,7 @@ public final class ClientBudget implements Mender.Budget {
         String rule =
                 switch (resource) {
                     case STORED_BYTES ->
-                            "in the last tenth of a disk, a client may take half of what is free in 14 days. Until then it needs more free space: enlarge the disk, or expire backups";
+                            "in the last tenth of a disk, a client may take half of what is free. Enlarge the disk or expire backups; what it has sent stops counting after 14 days";
                     case INDEX_ENTRIES ->
                             "in the last tenth of the index, a client may take half of what is free. A server with more memory (-Xmx) has a larger index";
                     case MEMORY ->
