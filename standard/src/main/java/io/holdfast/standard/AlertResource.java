@@ -4,7 +4,9 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
@@ -247,9 +249,16 @@ public record AlertResource(
         return choice.name().toLowerCase(Locale.ROOT);
     }
 
-    /** The same resource, checked. What is not set stays so: TLS follows the port. */
+    /** The resource in its stored form. What is not set stays so: TLS follows the port. */
     static Resource checked(Resource resource) {
-        var _ = of(resource);
-        return resource;
+        AlertResource alert = of(resource);
+        Map<String, String> info = new TreeMap<>(resource.info());
+        info.replace("gather", TimeSpan.of(alert.gather()));
+        alert.mail()
+                .ifPresent(mail -> {
+                    info.put("to", String.join("\n", mail.to()));
+                    info.put("from", mail.from());
+                });
+        return ResourceInfo.resource(resource.id(), resource.type(), resource.name(), info);
     }
 }

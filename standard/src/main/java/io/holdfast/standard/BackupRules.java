@@ -1,5 +1,6 @@
 package io.holdfast.standard;
 
+import io.holdfast.standard.text.Booleans;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -127,12 +128,13 @@ public record BackupRules(
                 info.optional(RUN_LIMIT_KEY)
                         .map(text -> info.parse(RUN_LIMIT_KEY, text, TimeSpan::parse))
                         .orElse(RUN_LIMIT),
-                info.optional(BANDWIDTH).map(text -> info.parse(BANDWIDTH, text, ByteSize::parse)),
+                info.optional(BANDWIDTH)
+                        .map(text -> info.parse(BANDWIDTH, text, ByteSize::parseRate)),
                 PolicyResource.quota(info));
     }
 
     private static boolean truth(ResourceInfo info, String key) {
-        return info.parse(key, info.optional(key).orElse("false"), ResourceInfo::truth);
+        return info.parse(key, info.optional(key).orElse("false"), Booleans::parse);
     }
 
     void write(Map<String, String> info) {

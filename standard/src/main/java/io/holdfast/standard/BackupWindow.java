@@ -1,8 +1,12 @@
 package io.holdfast.standard;
 
+import io.holdfast.standard.text.Times;
+import io.holdfast.standard.text.Typed;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZonedDateTime;
+import java.time.temporal.ChronoUnit;
+import java.util.stream.Stream;
 
 /**
  * The hours in which the backups of a schedule begin, as in {@code 22:00-06:00}. A backup that has begun goes on after them.
@@ -11,15 +15,23 @@ import java.time.ZonedDateTime;
  * @param closes on the next day, unless it is later than {@code opens}
  */
 public record BackupWindow(LocalTime opens, LocalTime closes) {
-    private static final String TIME = "([01][0-9]|2[0-3]):[0-5][0-9]";
-
-    /** Reads {@code HH:MM-HH:MM}. @throws FormatException for anything else */
+    /** Reads two times of day with a dash or "to" between them. @throws FormatException for anything else */
     public static BackupWindow parse(String text) {
-        if (!text.matches(TIME + "-" + TIME)) {
-            throw new FormatException("window", text, 0, "HH:MM-HH:MM, as in 22:00-06:00");
+        String[] ends = Typed.trim(text).split("[-–—−]| to ", -1);
+        // In "9-5pm", the 9 could be in either half of the day.
+        if (ends.length == 2 && hasAmOrPm(ends[0]) == hasAmOrPm(ends[1])) {
+            LocalTime opens = Times.timeOfDay(ends[0]);
+            LocalTime closes = Times.timeOfDay(ends[1]);
+            if (Stream.of(opens, closes)
+                    .allMatch(time -> time.equals(time.truncatedTo(ChronoUnit.MINUTES)))) {
+                return new BackupWindow(opens, closes);
+            }
         }
-        return new BackupWindow(
-                LocalTime.parse(text.substring(0, 5)), LocalTime.parse(text.substring(6)));
+        throw new FormatException("window", text, 0, "HH:MM-HH:MM, as in 22:00-06:00");
+    }
+
+    private static boolean hasAmOrPm(String time) {
+        return Letters.lower(time).contains("m");
     }
 
     /** When the window closes that has opened at this time. */

@@ -1,29 +1,65 @@
 package io.holdfast.standard;
 
-import java.util.Locale;
+import io.holdfast.standard.text.Typed;
+import java.math.BigDecimal;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A number of bytes as people write it: {@code 500MB}, {@code 2GB}, {@code 64KiB}. */
+/** A number of bytes as people write it: {@code 500MB}, {@code 1.5 tb}, {@code 64KiB}. */
 public final class ByteSize {
-    private static final Pattern FORM = Pattern.compile("([0-9]{1,12}) ?([kKMGT]?)(i?)B?");
+    private static final Pattern SIZE =
+            Pattern.compile("(?i)(" + Typed.NUMBER + ") ?(?:([kmgtp])(i?))?(?:b|bytes?)?");
+    private static final Pattern BITS = Pattern.compile("(.*?)(?:(?i:bits?(?:/s|/sec)?)|bps)");
+    private static final BigDecimal LARGEST = BigDecimal.TEN.pow(15);
     private static final String UNITS = "KMGT";
 
     private ByteSize() {}
 
     /** Reads one, of 1 byte to 1,000 TB. @throws FormatException for anything else */
     public static long parse(String text) {
-        Matcher form = FORM.matcher(text);
+        return bytes(text, Typed.trim(text), 1);
+    }
+
+    /** Reads bytes per second: {@code 20MB}, {@code 20 MB/s}, {@code 100Mbit}, {@code 1 Gbps}. */
+    public static long parseRate(String text) {
+        String rate = Typed.trim(text);
+        Matcher bits = BITS.matcher(rate);
+        if (bits.matches()) {
+            return bytes(text, bits.group(1), Byte.SIZE);
+        }
+        String size = rate.replaceFirst("(?i) ?/ ?s(ec)?$|(?<=b)ps$", "");
+        if (size.matches(".*[KMGT]i?b")) {
+            throw new FormatException(
+                    "rate", text, 0, "B for bytes or bit for bits, as in 20MB/s or 100Mbit/s");
+        }
+        return bytes(text, size, 1);
+    }
+
+    private static long bytes(String text, String size, int unitsPerByte) {
+        Matcher form = SIZE.matcher(size);
         if (form.matches()) {
-            int unit = 1 + UNITS.indexOf(form.group(2).toUpperCase(Locale.ROOT));
-            unit = form.group(2).isEmpty() ? 0 : unit;
-            long each = form.group(3).isEmpty() ? 1000 : 1024;
-            double bytes = Double.parseDouble(form.group(1)) * Math.pow((double) each, unit);
-            if (bytes >= 1 && bytes <= 1e15 && (unit > 0 || form.group(3).isEmpty())) {
-                return (long) bytes;
+            BigDecimal value = Typed.number(form.group(1));
+            if (form.group(2) != null) {
+                int power = 1 + "kmgtp".indexOf(Letters.lower(form.group(2)));
+                value =
+                        value.multiply(
+                                BigDecimal.valueOf(form.group(3).isEmpty() ? 1000 : 1024)
+                                        .pow(power));
+            }
+            boolean fractionOfByte = form.group(2) == null && value.scale() > 0;
+            if (!fractionOfByte
+                    && value.compareTo(LARGEST) <= 0
+                    && value.longValue() >= unitsPerByte) {
+                long bytes = value.longValue() / unitsPerByte;
+                // Release 0.2 reads at most 12 digits.
+                return of(bytes).matches("[0-9]{13,}") ? bytes / 1000 * 1000 : bytes;
             }
         }
-        throw new FormatException("size", text, 0, "a number of bytes such as 500MB or 2GB");
+        throw new FormatException(
+                "size",
+                text,
+                0,
+                "a number of bytes such as 500MB or 2GB, without thousands separators");
     }
 
     /** The shortest text that {@link #parse} reads as this number. */

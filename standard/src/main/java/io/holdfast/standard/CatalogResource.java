@@ -1,5 +1,6 @@
 package io.holdfast.standard;
 
+import io.holdfast.standard.text.Booleans;
 import java.util.Map;
 import java.util.UUID;
 
@@ -26,10 +27,7 @@ public record CatalogResource(String name, Endpoint address, boolean combined) {
         return new CatalogResource(
                 resource.name(),
                 info.parse("address", Endpoint::parse),
-                info.parse(
-                        "combined",
-                        info.optional("combined").orElse("false"),
-                        ResourceInfo::truth));
+                info.parse("combined", info.optional("combined").orElse("false"), Booleans::parse));
     }
 
     /** The resource of this view. */

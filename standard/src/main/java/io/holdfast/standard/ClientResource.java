@@ -1,5 +1,6 @@
 package io.holdfast.standard;
 
+import io.holdfast.standard.text.Booleans;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -295,7 +296,7 @@ public record ClientResource(
                 info.text("domainKey"),
                 info.text("group"),
                 resource.catalog(),
-                info.parse(RETIRED, info.optional(RETIRED).orElse("false"), ResourceInfo::truth),
+                info.parse(RETIRED, info.optional(RETIRED).orElse("false"), Booleans::parse),
                 BackupRules.of(info),
                 info.optional(TagRule.FIELD));
     }

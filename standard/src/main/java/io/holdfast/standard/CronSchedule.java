@@ -1,5 +1,6 @@
 package io.holdfast.standard;
 
+import io.holdfast.standard.text.Times;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
@@ -57,11 +58,15 @@ public final class CronSchedule {
     }
 
     /**
-     * Reads five fields.
+     * Reads five fields, or a time of day such as {@code 1:30} for a daily start.
      *
      * @throws FormatException with the position; also when no day of any year can match
      */
     public static CronSchedule parse(String text) {
+        if (text.matches("(?i)[0-9]{1,2}:[0-9]{2}( ?[ap]m)?")) {
+            LocalTime time = Times.timeOfDay(text);
+            return parse(time.getMinute() + " " + time.getHour() + " * * *");
+        }
         String expanded = expanded(text);
         if (text.length() > 1000) {
             throw new FormatException(WHAT, text, 1000, "at most 1000 characters");

@@ -88,7 +88,7 @@ public record DeviceResource(
                         .map(text -> List.of(text.strip().split("\\s*,\\s*", -1)))
                         .orElse(List.of()),
                 info.optional("moveRate")
-                        .map(text -> info.parse("moveRate", text, ByteSize::parse))
+                        .map(text -> info.parse("moveRate", text, ByteSize::parseRate))
                         .orElse(MOVE_RATE));
     }
 

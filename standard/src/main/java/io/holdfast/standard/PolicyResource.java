@@ -1,5 +1,7 @@
 package io.holdfast.standard;
 
+import io.holdfast.standard.text.Booleans;
+import io.holdfast.standard.text.Typed;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -225,7 +227,7 @@ public record PolicyResource(
                 info.optional(RETENTION_DR)
                         .map(text -> info.parse(RETENTION_DR, text, Retention::parse)),
                 info.optional(DR_MAY_EXPIRE_FIRST)
-                        .map(text -> info.parse(DR_MAY_EXPIRE_FIRST, text, ResourceInfo::truth))
+                        .map(text -> info.parse(DR_MAY_EXPIRE_FIRST, text, Booleans::parse))
                         .orElse(false),
                 info.parse("greenAt", GreenAt::ofWord),
                 info.optional(LOCK)
@@ -245,7 +247,7 @@ public record PolicyResource(
 
     /** A number without its unit would stop all backups. */
     private static long quota(String text) {
-        long bytes = text.equals(NONE) ? NO_QUOTA : ByteSize.parse(text);
+        long bytes = Typed.trim(text).equalsIgnoreCase(NONE) ? NO_QUOTA : ByteSize.parse(text);
         if (bytes < 1_000_000) {
             throw new FormatException(
                     QUOTA, text, 0, "at least 1MB; a size with its unit, such as 500GB; or none");
@@ -258,10 +260,11 @@ public record PolicyResource(
     }
 
     private static int percent(String text) {
-        if (!text.matches("(100|[1-9][0-9]?)%?")) {
+        String number = Typed.trim(text).replaceFirst(" ?%$", "");
+        if (!number.matches("100|[1-9][0-9]?")) {
             throw new FormatException("percentage", text, 0, "1 to 100");
         }
-        return Integer.parseInt(text.replace("%", ""));
+        return Integer.parseInt(number);
     }
 
     /** The resource of this view. */

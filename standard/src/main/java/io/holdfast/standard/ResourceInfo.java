@@ -47,14 +47,6 @@ final class ResourceInfo {
         }
     }
 
-    static boolean truth(String text) {
-        return switch (text) {
-            case "true" -> true;
-            case "false" -> false;
-            default -> throw new FormatException("truth value", text, 0, "true or false");
-        };
-    }
-
     FormatException refuse(String key, String value, int position, String expected) {
         return new FormatException(
                 resource.type().word() + " '" + resource.name() + "', info '" + key + "'",

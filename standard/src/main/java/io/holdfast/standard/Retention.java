@@ -1,10 +1,13 @@
 package io.holdfast.standard;
 
+import io.holdfast.standard.text.Durations;
+import io.holdfast.standard.text.Typed;
 import java.time.Duration;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * How long data pieces of one source are kept. A piece is kept while at least one clause keeps it.
@@ -93,29 +96,29 @@ public record Retention(
 
     /** Reads the text form. @throws FormatException naming the clause */
     public static Retention parse(String text) {
-        if (text.strip().equals("forever")) {
+        if (Typed.trim(text).equalsIgnoreCase("forever")) {
             return FOREVER;
         }
         Optional<Duration> keepFor = Optional.empty();
         int[] counts = new int[WORDS.size()];
-        for (String part : text.split(",", -1)) {
+        for (String part : SEPARATOR.split(Typed.trim(text), -1)) {
             String clause = part.strip();
-            int space = clause.indexOf(' ');
-            if (space < 0) {
+            Matcher counted = COUNTED.matcher(Letters.lower(clause));
+            if (!counted.matches()) {
                 if (keepFor.isPresent()) {
                     throw refuse(clause, "one duration only");
                 }
                 keepFor = Optional.of(duration(clause));
                 continue;
             }
-            int word = WORDS.indexOf(clause.substring(0, space));
+            int word = WORDS.indexOf(counted.group(1));
             if (word < 0) {
                 throw refuse(clause, FORM);
             }
             if (counts[word] > 0) {
                 throw refuse(clause, "'" + WORDS.get(word) + "' only once");
             }
-            counts[word] = count(clause, clause.substring(space + 1).strip());
+            counts[word] = count(clause, counted.group(2));
         }
         return new Retention(keepFor, counts[0], counts[1], counts[2], counts[3], counts[4]);
     }
@@ -123,16 +126,21 @@ public record Retention(
     private static final List<String> WORDS =
             List.of("last", "daily", "weekly", "monthly", "yearly");
 
+    private static final Pattern SEPARATOR =
+            Pattern.compile("(?i)[,;] ?| (?=(?:" + String.join("|", WORDS) + ")[ :=])");
+    private static final Pattern COUNTED = Pattern.compile("([a-z]{3,})[ :=]+(.*)");
+
     private static Duration duration(String clause) {
+        Duration duration;
         try {
-            Duration duration = Duration.parse(clause);
-            if (duration.isPositive() && duration.compareTo(MAX_KEEP) <= 0) {
-                return duration;
-            }
-        } catch (DateTimeParseException e) {
-            // told below
+            duration = Durations.parseRetention(clause);
+        } catch (FormatException e) {
+            throw refuse(clause, FORM + "; as the duration, " + e.expected());
         }
-        throw refuse(clause, FORM);
+        if (!duration.isPositive() || duration.compareTo(MAX_KEEP) > 0) {
+            throw refuse(clause, FORM);
+        }
+        return duration;
     }
 
     private static int count(String clause, String digits) {

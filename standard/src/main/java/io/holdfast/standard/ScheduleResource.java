@@ -1,6 +1,6 @@
 package io.holdfast.standard;
 
-import java.time.DateTimeException;
+import io.holdfast.standard.text.Zones;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.List;
@@ -106,7 +106,7 @@ public record ScheduleResource(
                                 ? info.optional("cron").orElse("@daily")
                                 : info.text("cron"),
                         CronSchedule::parse),
-                info.parse("zone", info.optional("zone").orElse("UTC"), ScheduleResource::zone),
+                info.parse("zone", info.optional("zone").orElse("UTC"), Zones::parse),
                 info.parse(
                         "level",
                         info.optional("level").orElse("incremental"),
@@ -132,14 +132,6 @@ public record ScheduleResource(
                     "schedule level", text, 0, "full, incremental or " + REHEARSAL);
         }
         return text;
-    }
-
-    private static ZoneId zone(String text) {
-        try {
-            return ZoneId.of(text);
-        } catch (DateTimeException e) {
-            throw new FormatException("time zone", text, 0, "a zone such as UTC or Europe/Berlin");
-        }
     }
 
     /** The resource of this view. */

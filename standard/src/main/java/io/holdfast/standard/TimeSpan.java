@@ -1,28 +1,28 @@
 package io.holdfast.standard;
 
+import io.holdfast.standard.text.Durations;
 import java.time.Duration;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** How long something may take, as people write it: {@code 90s}, {@code 5m}, {@code 3h}, {@code 2d}. */
+/** A duration in the form that the cluster stores and every release reads: {@code 90s}, {@code 5m}, {@code 3h}, {@code 2d}. */
 public final class TimeSpan {
-    private static final Pattern FORM = Pattern.compile("([0-9]{1,5})([smhd])");
+    private static final Pattern FORM = Pattern.compile("[0-9]{1,5}[smhd]");
 
     private TimeSpan() {}
 
-    /** Reads one. @throws FormatException for anything else */
+    /** Reads any form of {@link Durations}; throws a {@link FormatException} if the value has no stored form. */
     public static Duration parse(String text) {
-        Matcher form = FORM.matcher(text);
-        if (!form.matches()) {
-            throw new FormatException("time", text, 0, "a number with s, m, h or d, as in 90s");
+        Duration duration = Durations.parse(text);
+        if (duration.toNanosPart() != 0 || !isStoredForm(of(duration))) {
+            throw new FormatException(
+                    "duration", text, 0, "at most 99999 whole seconds, minutes, hours or days");
         }
-        long count = Long.parseLong(form.group(1));
-        return switch (form.group(2)) {
-            case "s" -> Duration.ofSeconds(count);
-            case "m" -> Duration.ofMinutes(count);
-            case "h" -> Duration.ofHours(count);
-            default -> Duration.ofDays(count);
-        };
+        return duration;
+    }
+
+    /** Whether every release reads this text. */
+    public static boolean isStoredForm(String text) {
+        return FORM.matcher(text).matches();
     }
 
     /** The shortest text for whole seconds. */

@@ -97,7 +97,7 @@ class BackupRulesTest {
         for (String text : new String[] {"17", "5kB", "3MB", "2GB", "64KiB", "7MiB", "1TB"}) {
             assertThat(ByteSize.of(ByteSize.parse(text))).isEqualTo(text);
         }
-        for (String bad : new String[] {"0", "-1", "1XB", "999999999999TB", "1iB", "1.5GB"}) {
+        for (String bad : new String[] {"0", "-1", "1XB", "999999999999TB", "1iB", "1,500GB"}) {
             assertThatThrownBy(() -> ByteSize.parse(bad)).as(bad).hasMessageContaining("500MB");
         }
     }

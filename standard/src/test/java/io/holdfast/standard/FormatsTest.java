@@ -350,7 +350,7 @@ class FormatsTest {
         assertThat(PolicyResource.of(policy("retention", "last 9", "retentionDr", "P1D")))
                 .isNotNull();
         assertThatThrownBy(() ->
-                        PolicyResource.of(policy("retention", "P1D", "drMayExpireFirst", "yes")))
+                        PolicyResource.of(policy("retention", "P1D", "drMayExpireFirst", "maybe")))
                 .hasMessageContaining("true or false");
     }
 }

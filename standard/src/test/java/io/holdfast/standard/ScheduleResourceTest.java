@@ -32,7 +32,7 @@ class ScheduleResourceTest {
         for (Map<String, String> info :
                 List.of(
                         Map.of("window", "22:00-06:00", "cron", "@hourly"),
-                        Map.of("window", "22-6"),
+                        Map.of("window", "10-6am"),
                         Map.of("window", "22:00-06:00", "level", "rehearsal"),
                         Map.of("cron", "@daily", "perGroup", "0"),
                         Map.of("perGroup", "1"))) {

@@ -79,6 +79,7 @@ final class CertificatesCommand extends ApiCommand {
 
         @Option(
                 names = "--days",
+                converter = DurationOption.Days.class,
                 paramLabel = "N",
                 description = "For how long. Default: two years.")
         private int days = (int) ClusterInit.MEMBER_VALIDITY.toDays();

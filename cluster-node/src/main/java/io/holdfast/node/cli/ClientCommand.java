@@ -55,16 +55,8 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast client list"})
 final class ClientCommand {
-    /** Where an agent listens unless its address says otherwise. */
-    static final int AGENT_PORT = 3456;
 
     private static final List<Site> BOTH = List.of(Site.LOCAL, Site.DR);
-
-    private static String withPort(String address) {
-        return address.isEmpty() || Endpoint.parse(address).port().isPresent()
-                ? address
-                : Endpoint.of(Endpoint.parse(address).host(), AGENT_PORT).toString();
-    }
 
     /** A client, with the keys that its agents are to get. */
     record Keyed(ResourceView view, ClientKeys keys) {}
@@ -72,8 +64,7 @@ final class ClientCommand {
     /** Gives the fields of a new client their defaults. */
     static Map<String, String> completed(
             Map<String, String> given, String name, ClusterClient cluster) {
-        given.put("address", withPort(given.getOrDefault("address", name)));
-        given.computeIfPresent("drAddress", (_, address) -> withPort(address));
+        given.putIfAbsent("address", name);
         given.putIfAbsent("owner", cluster.context().operator());
         given.putIfAbsent("group", ClusterInit.GROUP);
         return given;
@@ -446,7 +437,7 @@ final class ClientCommand {
         int run(ClusterClient cluster, Output output) throws Exception {
             ResourceView read = named(cluster, Resource.Type.CLIENT, name);
             if (drAddress != null) {
-                read = read.with("drAddress", withPort(drAddress));
+                read = read.with("drAddress", Kind.withAgentPort(drAddress));
             }
             Resource client = read.toResource();
 

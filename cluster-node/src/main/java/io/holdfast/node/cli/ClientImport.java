@@ -18,7 +18,6 @@ import io.holdfast.node.recordfile.RecordPlan;
 import io.holdfast.node.recordfile.TextFile;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.io.IOException;
@@ -178,24 +177,14 @@ final class ClientImport {
                         .map(ResourceView::name)
                         .collect(Collectors.toSet());
         List<RecordFile.Entry> entries = new ArrayList<>();
-        List<ConfigException.Problem> problems = new ArrayList<>();
         for (RecordFile.Entry row : rows) {
-            try {
+            if (there.contains(row.name())) {
+                done.existing().add(row.name());
+            } else {
                 Map<String, String> words =
                         ClientCommand.completed(given(row), row.name(), cluster);
-                if (there.contains(row.name())) {
-                    done.existing().add(row.name());
-                } else {
-                    entries.add(
-                            new RecordFile.Entry(Kind.CLIENT, row.name(), words, "", row.line()));
-                }
-            } catch (FormatException e) {
-                problems.add(
-                        new ConfigException.Problem(row.line(), String.valueOf(e.getMessage())));
+                entries.add(new RecordFile.Entry(Kind.CLIENT, row.name(), words, "", row.line()));
             }
-        }
-        if (!problems.isEmpty()) {
-            throw new ConfigException(file.toString(), problems);
         }
         return RecordPlan.of(file.toString(), new RecordFile(entries), record, false, Jobs::newId)
                 .changes()

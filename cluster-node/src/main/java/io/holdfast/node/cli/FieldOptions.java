@@ -2,6 +2,7 @@ package io.holdfast.node.cli;
 
 import io.holdfast.node.recordfile.Field;
 import io.holdfast.node.recordfile.Kind;
+import io.holdfast.standard.text.Booleans;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -23,10 +24,18 @@ final class FieldOptions {
         public boolean preprocess(
                 Stack<String> args, CommandSpec command, ArgSpec option, Map<String, Object> info) {
             boolean attached = "=".equals(info.get("separator"));
-            if (!attached && (args.isEmpty() || !args.peek().matches("true|false|"))) {
+            if (!attached && (args.isEmpty() || !isValue(args.peek(), command))) {
                 args.push("true");
             }
             return false;
+        }
+
+        /** Until the command has its name, a word such as {@code x} or {@code no} is that name. */
+        private static boolean isValue(String word, CommandSpec command) {
+            boolean named =
+                    command.positionalParameters().stream()
+                            .noneMatch(p -> p.originalStringValues().isEmpty());
+            return word.matches("true|false|") || (named && Booleans.tryParse(word).isPresent());
         }
     }
 

@@ -53,10 +53,11 @@ final class FindCommand extends ApiCommand {
     @Option(
             names = "--patience",
             paramLabel = "SECONDS",
+            converter = DurationOption.Seconds.class,
             defaultValue = "30",
             description =
                     "Wait so long for agents that are still indexing. Default: ${DEFAULT-VALUE}.")
-    private int patience;
+    private long patience;
 
     @Override
     int run(ClusterClient cluster, Output output) throws InterruptedException {

@@ -28,6 +28,7 @@ final class HistoryCommand extends ApiCommand {
 
     @Option(
             names = "--days",
+            converter = DurationOption.Days.class,
             paramLabel = "N",
             defaultValue = "28",
             description = "So many days of UTC, with today. Default: ${DEFAULT-VALUE}.")

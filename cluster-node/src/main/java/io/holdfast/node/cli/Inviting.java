@@ -17,6 +17,7 @@ import io.holdfast.node.init.Invitation;
 import io.holdfast.node.init.Keepsakes;
 import io.holdfast.node.init.MemberJoin;
 import io.holdfast.node.init.OperatorContext;
+import io.holdfast.node.recordfile.Kind;
 import io.holdfast.replication.state.Command;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DeviceResource;
@@ -264,7 +265,7 @@ final class Inviting {
                         .filter(s -> hosts.contains(s.getKey().host()))
                         .min(Comparator.comparing(s -> !s.getKey().host().equals(host)))
                         .map(s -> Endpoint.of(s.getValue(), s.getKey().requirePort()))
-                        .orElse(Endpoint.of(host, ClientCommand.AGENT_PORT));
+                        .orElse(Endpoint.of(host, Kind.AGENT_PORT));
         Invitation invitation =
                 invitation(
                         subject,

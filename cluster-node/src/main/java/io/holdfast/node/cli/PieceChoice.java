@@ -142,12 +142,12 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
                     "'" + path + "' is not a path of client " + name + ".",
                     "Name it from the root: " + name + ":/" + path + ".");
         }
-        long until = at == null ? Long.MAX_VALUE : PointInTime.micros(at);
+        List<PieceChoice> all = having(cluster, client, path);
+        long[] times = all.stream().mapToLong(c -> c.piece().backupTime().micros()).toArray();
+        long until = at == null ? Long.MAX_VALUE : PointInTime.micros(at, times);
         List<PieceChoice> found =
                 staying(
-                        having(cluster, client, path).stream()
-                                .filter(c -> c.piece().backupTime().micros() <= until)
-                                .toList(),
+                        all.stream().filter(c -> c.piece().backupTime().micros() <= until).toList(),
                         cluster::note);
         long now = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
         return found.stream()

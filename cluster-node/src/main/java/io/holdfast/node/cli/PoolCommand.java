@@ -38,6 +38,7 @@ final class PoolCommand extends ApiCommand {
     @Option(
             names = "--wait",
             paramLabel = "SECONDS",
+            converter = DurationOption.Seconds.class,
             defaultValue = "0",
             description =
                     "Wait so long until every pool is as its device wishes; the exit code says whether it is.")

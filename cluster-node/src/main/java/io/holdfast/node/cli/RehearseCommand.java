@@ -10,11 +10,12 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.standard.CronSchedule;
+import io.holdfast.standard.FormatException;
 import io.holdfast.standard.RehearsalResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ScheduleResource;
+import io.holdfast.standard.text.Zones;
 import java.nio.file.Path;
-import java.time.DateTimeException;
 import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.List;
@@ -203,8 +204,8 @@ final class RehearseCommand extends ApiCommand {
 
         private ZoneId zone() {
             try {
-                return ZoneId.of(zone);
-            } catch (DateTimeException e) {
+                return Zones.parse(zone);
+            } catch (FormatException e) {
                 throw new Problem(
                         ExitCode.USAGE,
                         "There is no time zone '" + zone + "'.",

@@ -148,6 +148,7 @@ final class StorageCommand {
         @Option(
                 names = "--wait",
                 paramLabel = "SECONDS",
+                converter = DurationOption.Seconds.class,
                 defaultValue = "0",
                 description = "Wait so long until it is whole. Default: ${DEFAULT-VALUE}.")
         private long waitSeconds;

@@ -31,7 +31,7 @@ final class SwitchoverCommand extends ApiCommand {
             names = "--drain",
             paramLabel = "TIME",
             defaultValue = "60s",
-            converter = Times.class,
+            converter = DurationOption.class,
             description = {
                 "How long running jobs are waited for before they are checkpointed, 0s to 15m.",
                 "Default: ${DEFAULT-VALUE}."
@@ -42,7 +42,7 @@ final class SwitchoverCommand extends ApiCommand {
             names = "--barrier",
             paramLabel = "TIME",
             defaultValue = "90s",
-            converter = Times.class,
+            converter = DurationOption.class,
             description = {
                 "How long the other site may take to draw level, 1s to 10m; then the switchover is",
                 "taken back. Default: ${DEFAULT-VALUE}."

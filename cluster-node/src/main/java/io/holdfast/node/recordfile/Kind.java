@@ -6,6 +6,7 @@ import io.holdfast.standard.FormatException;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFields;
+import io.holdfast.standard.text.Booleans;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -275,6 +276,9 @@ public enum Kind {
                     "PLACE...",
                     "Data owners may have their own messages sent this way to a mail domain, or to URLs that begin so: https://hooks.example.org/. May be repeated."));
 
+    /** Where an agent listens unless its address says otherwise. */
+    public static final int AGENT_PORT = 3456;
+
     /** The free field that keeps the comment above a resource in a file. */
     static final String COMMENT = "comment";
 
@@ -429,6 +433,8 @@ public enum Kind {
             category = truth(name, info.remove("category")) ? "critical" : "non-critical";
             catalog = Optional.ofNullable(info.remove("catalog"));
             info.putIfAbsent("domainKey", ClusterInit.DOMAIN_KEY);
+            info.computeIfPresent("address", (_, address) -> withAgentPort(address));
+            info.computeIfPresent("drAddress", (_, address) -> withAgentPort(address));
         } else if (this == POLICY) {
             info.putIfAbsent("greenAt", "local");
         } else if (this == REPLICATION) {
@@ -453,10 +459,23 @@ public enum Kind {
                         free));
     }
 
-    private boolean truth(String name, @org.jspecify.annotations.Nullable String text) {
-        if (text != null && !text.equals("true") && !text.equals("false")) {
-            throw new FormatException(called(name) + ", 'critical'", text, 0, "true or false");
+    /** The address with the default port, unless it has a port. */
+    public static String withAgentPort(String address) {
+        try {
+            Endpoint endpoint = Endpoint.parse(address);
+            return endpoint.port().isPresent()
+                    ? address
+                    : Endpoint.of(endpoint.host(), AGENT_PORT).toString();
+        } catch (FormatException _) {
+            return address; // refused later, with the names of client and field
         }
-        return "true".equals(text);
+    }
+
+    private boolean truth(String name, @org.jspecify.annotations.Nullable String text) {
+        return text != null
+                && Booleans.tryParse(text)
+                        .orElseThrow(() ->
+                                new FormatException(
+                                        called(name) + ", 'critical'", text, 0, "true or false"));
     }
 }

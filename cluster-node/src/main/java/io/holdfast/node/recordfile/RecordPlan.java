@@ -8,6 +8,7 @@ import io.holdfast.node.recordfile.RecordFile.Entry;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFields;
+import io.holdfast.standard.text.Booleans;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -258,11 +259,11 @@ public record RecordPlan(List<Change> changes, List<String> others) {
         List<ConfigException.Problem> problems = new ArrayList<>();
         for (Entry entry : file.entries()) {
             if (entry.kind() != Kind.CLIENT
-                    || entry.words().getOrDefault("retired", "").equals("true")) {
+                    || Booleans.tryParse(entry.words().getOrDefault("retired", "")).orElse(false)) {
                 continue;
             }
             for (String key : List.of("address", "drAddress")) {
-                String address = entry.words().getOrDefault(key, "");
+                String address = Kind.withAgentPort(entry.words().getOrDefault(key, ""));
                 String holder =
                         address.isEmpty() ? null : holders.putIfAbsent(address, entry.name());
                 if (holder != null) {

@@ -16,6 +16,7 @@ import io.holdfast.node.lifetime.Garbage;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.Pools;
 import io.holdfast.node.record.RecordView;
+import io.holdfast.node.recordfile.Kind;
 import io.holdfast.node.view.ScheduledBackups;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
@@ -181,7 +182,8 @@ final class ResourceService {
                 requirePatterns(ClientResource.of(read));
                 var _ = ClientDomain.move(read).map(DomainMoves::terms);
             }
-            return resource;
+            // Older nodes read only the canonical form of what people type.
+            return Kind.of(read.type()).isPresent() ? read : resource;
         } catch (FormatException e) {
             throw new ApiException(
                     ApiException.Kind.USAGE,

@@ -1121,7 +1121,7 @@ class CommandTest {
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(r.json().get("result").get("info").get("retention").asText())
                 .isEqualTo("P30D, last 3, daily 7");
-        assertThat(asked("retention", "set", policy, "30 days", "--yes").code())
+        assertThat(asked("retention", "set", policy, "30 moons", "--yes").code())
                 .isEqualTo(ExitCode.USAGE);
         assertThat(asked("retention", "set", "none", "P1D", "--yes").err()).contains("no policy");
     }

@@ -160,7 +160,13 @@ public record Manifest(
     }
 
     private static Limits limits(JsonView limits) {
-        Duration time = TimeSpan.parse(limits.optional("time").map(JsonView::string).orElse("24h"));
+        String limit = limits.optional("time").map(JsonView::string).orElse("24h");
+        Duration time = TimeSpan.parse(limit);
+        if (!TimeSpan.isStoredForm(limit)) {
+            // A manifest is signed, so it cannot be rewritten for older agents.
+            throw limits.get("time")
+                    .refuse(TimeSpan.of(time) + ", which older agents can read too");
+        }
         if (!time.isPositive() || time.compareTo(Duration.ofDays(30)) > 0) {
             throw limits.get("time").refuse("a time of at most 30d");
         }

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Decodes a text file, whichever editor saved it: {@code TextFiles.decode(Files.readAllBytes(file))}.
+ * Decodes a text file, from any editor: {@code TextFiles.decode(Files.readAllBytes(file))}.
  *
  * <p>Reads UTF-8 and UTF-16 with or without a byte order mark, and UTF-32 with one. A line that is not
  * valid UTF-8 is read as Windows-1252, which includes Latin-1.

@@ -1,6 +1,6 @@
 /**
- * Reads what people type and save: text files, booleans, times and zones. Durations are read by
- * {@link io.holdfast.standard.TimeSpan}, sizes by {@link io.holdfast.standard.ByteSize}.
+ * Reads what people type and save: text files, booleans, durations, times and zones.
+ * Sizes and rates are read by {@link io.holdfast.standard.ByteSize}.
  */
 @NullMarked
 package io.holdfast.standard.text;

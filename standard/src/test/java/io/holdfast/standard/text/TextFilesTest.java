@@ -50,5 +50,6 @@ class TextFilesTest {
     @Test
     void readsAnEmptyFile() {
         assertThat(TextFiles.firstLine(new byte[0])).isEmpty();
+        assertThat(TextFiles.decode("\uFEFF".getBytes(UTF_16LE))).isEmpty();
     }
 }

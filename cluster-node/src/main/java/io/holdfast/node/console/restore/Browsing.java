@@ -9,11 +9,9 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.console.Visit;
 import io.holdfast.standard.ClientResource;
-import io.holdfast.standard.FormatException;
+import io.holdfast.standard.text.Times;
 import java.io.IOException;
-import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.LocalDate;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -62,17 +60,8 @@ record Browsing(Visit visit, OwnClients clients, HeldGrants grants) {
     }
 
     private static long endOf(String day) {
-        try {
-            return ChronoUnit.MICROS.between(
-                            Instant.EPOCH,
-                            LocalDate.parse(day)
-                                    .plusDays(1)
-                                    .atStartOfDay(ZoneId.systemDefault())
-                                    .toInstant())
-                    - 1;
-        } catch (DateTimeException | ArithmeticException e) {
-            throw new FormatException("day", day, 0, "one like 2026-12-19");
-        }
+        return ChronoUnit.MICROS.between(
+                Instant.EPOCH, Times.parse(day, Instant.now(), ZoneId.systemDefault()).last());
     }
 
     private CatalogApi.PieceList listed(String client, @Nullable Long until) {

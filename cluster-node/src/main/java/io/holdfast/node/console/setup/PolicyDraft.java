@@ -10,6 +10,7 @@ import io.holdfast.node.console.actions.Form;
 import io.holdfast.node.recordfile.Kind;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.ResourceFields;
 import io.holdfast.standard.TimeSpan;
 import java.time.LocalDate;
 import java.util.ArrayList;
@@ -70,7 +71,14 @@ public record PolicyDraft(
         try {
             PolicyResource after = PolicyResource.of(wanted.toResource());
             map = RetentionMap.of(before.retention(), after.retention(), today);
-            verdict = after.equals(before) ? Verdict.SAME : Verdict.ask(leader, wanted);
+            verdict =
+                    after.equals(before)
+                            ? Verdict.SAME
+                            : Verdict.ask(
+                                    leader,
+                                    ResourceView.of(
+                                            ResourceFields.canonical(wanted.toResource()),
+                                            wanted.version()));
         } catch (FormatException e) {
             verdict = Verdict.refused("Expected " + e.expected() + ".");
         }
