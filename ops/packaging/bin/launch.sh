@@ -11,7 +11,12 @@ launch() {
     cache=$home/lib/$kind.aot
     [ -f "$cache" ] || cache=
     # A service has no locale, and Java then knows no file name beyond ASCII.
-    case ${LC_ALL:-${LC_CTYPE:-${LANG:-C}}} in C | POSIX) export LC_ALL=C.UTF-8 ;; esac
+    case ${LC_ALL:-${LC_CTYPE:-${LANG:-C}}} in C | POSIX)
+        export LC_ALL=C.UTF-8
+        # RHEL 7 has no C.UTF-8.
+        if [ ! -d /usr/lib/locale/C.utf8 ] && locale -a 2>/dev/null | grep -qx en_US.utf8; then LC_ALL=en_US.UTF-8; fi
+        ;;
+    esac
     set -f
     # No machine code in a cache: it would be that of the processor that made the package.
     # Native libraries lie unpacked: /tmp may be noexec.

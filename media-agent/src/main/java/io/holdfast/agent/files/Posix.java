@@ -13,6 +13,7 @@ import java.lang.foreign.Linker;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -51,12 +52,14 @@ final class Posix {
     static final int ENOENT = 2;
     static final int ENXIO = 6;
     static final int EBADF = 9;
+    static final int EAGAIN = 11;
     static final int EACCES = 13;
     static final int EEXIST = 17;
     static final int ENOTDIR = 20;
     static final int EINVAL = 22;
     static final int ENOSPC = 28;
     static final int ERANGE = 34;
+    private static final int ENOSYS = 38;
     static final int ELOOP = 40;
     static final int ENODATA = 61;
     static final int EOPNOTSUPP = 95;
@@ -80,6 +83,7 @@ final class Posix {
     private static final int STATX_BASIC_STATS = 0x7ff;
     private static final int STATX_ATTR_MOUNT_ROOT = 0x2000;
     private static final int STATX_BYTES = 256;
+    private static final int STAT_BYTES = 144;
     private static final int STATVFS_BYTES = 112;
     private static final int SEEK_SET = 0;
     private static final int SEEK_DATA = 3;
@@ -109,9 +113,11 @@ final class Posix {
     private static final MethodHandle FTRUNCATE =
             handle("ftruncate", JAVA_INT, JAVA_INT, JAVA_LONG);
     private static final MethodHandle GETDENTS =
-            handle("getdents64", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
+            syscall(217, 61, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
     private static final MethodHandle STATX =
-            handle("statx", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT, ADDRESS);
+            syscall(332, 291, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT, ADDRESS);
+    private static final MethodHandle NEWFSTATAT =
+            syscall(262, 79, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
     private static final MethodHandle IOCTL =
             variadic("ioctl", 2, JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
     private static final MethodHandle MKDIRAT =
@@ -121,9 +127,11 @@ final class Posix {
     private static final MethodHandle LINKAT =
             handle("linkat", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, ADDRESS, JAVA_INT);
     private static final MethodHandle MKNODAT =
-            handle("mknodat", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, JAVA_LONG);
+            syscall(259, 33, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, JAVA_LONG);
+    private static final MethodHandle RENAMEAT =
+            handle("renameat", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, ADDRESS);
     private static final MethodHandle RENAMEAT2 =
-            handle("renameat2", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, ADDRESS, JAVA_INT);
+            syscall(316, 276, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, ADDRESS, JAVA_INT);
     private static final MethodHandle UNLINKAT =
             handle("unlinkat", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
     private static final MethodHandle FCHOWNAT =
@@ -149,6 +157,9 @@ final class Posix {
     private static final MethodHandle SYNCFS = handle("syncfs", JAVA_INT, JAVA_INT);
     private static final MethodHandle GETEUID = handle("geteuid", JAVA_INT);
     private static final MethodHandle STRERROR = handle("strerror", ADDRESS, JAVA_INT);
+
+    /** Set once statx proves unusable: before Linux 4.11, or under an old container's seccomp filter. */
+    private static volatile boolean lacksStatx;
 
     private Posix() {}
 
@@ -387,12 +398,12 @@ final class Posix {
 
     /** Looks at what stands in a folder; at a symlink itself. */
     static FileScanner.Stat stat(int folder, byte[] name) throws Failure {
-        return statx(folder, name, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT, name);
+        return stat(folder, name, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT, name);
     }
 
     /** Looks at an open file or folder. */
     static FileScanner.Stat fstat(int fd, byte[] path) throws Failure {
-        return statx(fd, HERE, AT_EMPTY_PATH, path);
+        return stat(fd, HERE, AT_EMPTY_PATH, path);
     }
 
     /** The struct that tells of the file system of a path. */
@@ -405,6 +416,51 @@ final class Posix {
                 memory,
                 (arena, state) -> (int) STATVFS.invokeExact(state, text(arena, path), found));
         return memory.copyOf(found, STATVFS_BYTES);
+    }
+
+    private static FileScanner.Stat stat(int folder, byte[] name, int flags, byte[] path)
+            throws Failure {
+        if (lacksStatx) {
+            return fstatat(folder, name, flags, path);
+        }
+        try {
+            return statx(folder, name, flags, path);
+        } catch (Failure e) {
+            if (e.errno() != ENOSYS && e.errno() != EPERM) {
+                throw e;
+            }
+            FileScanner.Stat stat = fstatat(folder, name, flags, path);
+            lacksStatx = true;
+            return stat;
+        }
+    }
+
+    private static FileScanner.Stat fstatat(int folder, byte[] name, int flags, byte[] path)
+            throws Failure {
+        Scratch memory = Scratch.begin();
+        MemorySegment found = memory.allocate(STAT_BYTES, 8);
+        call(
+                "stat",
+                path,
+                memory,
+                (arena, state) ->
+                        (int)
+                                NEWFSTATAT.invokeExact(
+                                        state, folder, text(arena, name), found, flags));
+        ByteBuffer stat = memory.copyOf(found, STAT_BYTES);
+        return new FileScanner.Stat(
+                stat.getInt(ARM ? 16 : 24),
+                stat.getInt(ARM ? 24 : 28),
+                stat.getInt(ARM ? 28 : 32),
+                stat.getLong(48),
+                new Timestamp(stat.getLong(88), stat.getInt(96)),
+                new Timestamp(stat.getLong(104), stat.getInt(112)),
+                stat.getLong(8),
+                stat.getLong(0),
+                stat.getLong(ARM ? 32 : 40),
+                stat.getInt(ARM ? 20 : 16),
+                stat.getLong(64),
+                false);
     }
 
     private static FileScanner.Stat statx(int folder, byte[] name, int flags, byte[] path)
@@ -529,7 +585,17 @@ final class Posix {
 
     /** Moves; an existing file is replaced at once. */
     static void renameat(int fromFolder, byte[] from, int toFolder, byte[] to) throws Failure {
-        rename(fromFolder, from, toFolder, to, 0);
+        call(
+                "rename",
+                to,
+                (arena, state) ->
+                        (int)
+                                RENAMEAT.invokeExact(
+                                        state,
+                                        fromFolder,
+                                        text(arena, from),
+                                        toFolder,
+                                        text(arena, to)));
     }
 
     /**
@@ -542,14 +608,13 @@ final class Posix {
         try {
             rename(fromFolder, from, toFolder, to, RENAME_NOREPLACE);
         } catch (Failure e) {
-            if (e.errno() != EINVAL) {
+            if (e.errno() != EINVAL && e.errno() != ENOSYS) {
                 throw e;
             }
-            // A file system that cannot promise it, as NFS. A folder replaces only an empty one,
-            // and
-            // a second name replaces nothing.
+            // NFS and Linux before 3.15 lack the flag. A folder replaces only an empty one,
+            // and a hard link replaces nothing.
             if (directory) {
-                rename(fromFolder, from, toFolder, to, 0);
+                renameat(fromFolder, from, toFolder, to);
             } else {
                 linkat(fromFolder, from, toFolder, to);
                 unlinkat(fromFolder, from, false);
@@ -839,6 +904,15 @@ final class Posix {
     /** A function of the C library; the handle takes a {@link #STATE} before the arguments. */
     static MethodHandle handle(String name, MemoryLayout result, MemoryLayout... args) {
         return link(name, FunctionDescriptor.of(result, args), new Linker.Option[0]);
+    }
+
+    /** A system call by its number on each platform, for those that glibc 2.17 does not export. */
+    private static MethodHandle syscall(
+            long x64, long arm64, MemoryLayout result, MemoryLayout... args) {
+        FunctionDescriptor function =
+                FunctionDescriptor.of(result, args).insertArgumentLayouts(0, JAVA_LONG);
+        return MethodHandles.insertArguments(
+                link("syscall", function, Linker.Option.firstVariadicArg(1)), 1, ARM ? arm64 : x64);
     }
 
     private static MethodHandle variadic(
