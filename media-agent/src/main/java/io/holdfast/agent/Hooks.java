@@ -7,11 +7,14 @@ import io.holdfast.standard.BackupRules;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
@@ -21,6 +24,13 @@ import java.util.function.Consumer;
  */
 public final class Hooks {
     private static final long POLL_MILLIS = 100;
+
+    /**
+     * Passes a program's output on, and discards it once the agent is gone. A service that the program starts inherits its
+     * stdout, and would die of SIGPIPE without a reader. The relay ends with the last writer.
+     */
+    private static final List<String> RELAY =
+            List.of("/bin/sh", "-c", "cat 2>/dev/null; exec cat >/dev/null");
 
     private final Path folder;
 
@@ -99,10 +109,24 @@ public final class Hooks {
                         .directory(folder.toFile())
                         .redirectErrorStream(true);
         builder.environment().putAll(tells);
-        Process process = builder.start();
+        requireUnixLineEnds(program);
+        List<Process> pipeline =
+                ProcessBuilder.startPipeline(List.of(builder, new ProcessBuilder(RELAY)));
+        Process process = pipeline.getFirst();
         Thread.ofVirtual().start(() -> feed(process, input));
-        Said said = new Said(says);
-        Thread reader = Thread.ofVirtual().start(() -> read(process, said));
+        AtomicBoolean over = new AtomicBoolean();
+        Said said =
+                new Said(line -> {
+                    if (!over.get()) {
+                        says.accept(line);
+                    }
+                });
+        // Not virtual: reading a pipe would hold a carrier thread for as long as a service lives.
+        Thread reader =
+                Thread.ofPlatform()
+                        .name("hook-" + name)
+                        .daemon()
+                        .start(() -> read(pipeline.getLast(), said));
         long end = System.nanoTime() + limit.toNanos();
         try {
             while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
@@ -121,6 +145,7 @@ public final class Hooks {
             Thread.currentThread().interrupt();
             throw new IOException("Program " + name + " was ended: the " + runner + " stops", e);
         } finally {
+            over.set(true);
             if (process.isAlive()) {
                 process.descendants().forEach(ProcessHandle::destroyForcibly);
                 process.destroyForcibly();
@@ -133,6 +158,21 @@ public final class Hooks {
                             + " failed with exit code "
                             + process.exitValue()
                             + (said.lastLine().isEmpty() ? "" : ": " + said.lastLine()));
+        }
+    }
+
+    private static void requireUnixLineEnds(Path program) throws IOException {
+        if (!Files.isReadable(program)) {
+            return;
+        }
+        try (InputStream in = Files.newInputStream(program)) {
+            if (new String(in.readNBytes(256), StandardCharsets.ISO_8859_1)
+                    .matches("(?s)#![^\n]*\r.*")) {
+                throw new IOException(
+                        "Program "
+                                + program
+                                + " has Windows line ends (CRLF), so its #! line names no interpreter. Save it with LF line ends");
+            }
         }
     }
 

@@ -97,4 +97,29 @@ class HooksTest {
         assertThatThrownBy(() -> run("good", LONG)).hasMessageContaining("chmod go-w " + folder);
         assertThat(log).isEmpty();
     }
+
+    @Test
+    void aServiceThatItStartsMayGoOnWriting() throws Exception {
+        program(
+                "start",
+                "rwxr-xr-x",
+                "mkfifo go result",
+                "(read x <go; seq 200000; echo $? >result) &",
+                "echo started");
+        run("start", LONG);
+        Files.writeString(folder.resolve("go"), "\n");
+        try (var result = Files.newBufferedReader(folder.resolve("result"))) {
+            assertThat(result.readLine()).isEqualTo("0");
+        }
+        assertThat(log).containsExactly("start: started");
+    }
+
+    @Test
+    void windowsLineEndsAreNamed() throws Exception {
+        program("freeze", "rwxr-xr-x");
+        for (String first : List.of("#!/bin/sh", "#!/usr/bin/env sh")) {
+            Files.writeString(folder.resolve("freeze"), first + "\r\necho fine\r\n");
+            assertThatThrownBy(() -> run("freeze", LONG)).hasMessageContaining("CRLF");
+        }
+    }
 }
