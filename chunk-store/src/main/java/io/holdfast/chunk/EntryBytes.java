@@ -43,6 +43,7 @@ public final class EntryBytes {
         add(entry.hardlink());
         add(entry.device());
         add(entry.offset());
+        add(entry.digest());
         add(entry.holes().size());
         for (int i = 0; i < entry.holes().size(); i++) {
             add(entry.holes().get(i).offset());

@@ -1,7 +1,9 @@
 package io.holdfast.chunk;
 
 import io.holdfast.standard.FormatException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +29,7 @@ import java.util.Optional;
  * @param offset where in its only chunk the bytes of a file begin: {@link #dataBytes()} of them are
  *     its own, the chunk may hold other files too. 0 for a file of more chunks, and for others
  * @param subtree node of a directory; empty for others
+ * @param digest {@link #digestOf} a file that may share its chunk, whose id then says little about it; 0 when not given
  */
 @SuppressWarnings("ArrayRecordComponent") // names are bytes, and there are millions of them
 public record ManifestEntry(
@@ -40,7 +43,8 @@ public record ManifestEntry(
         List<Hole> holes,
         List<Reference> content,
         int offset,
-        Optional<Reference> subtree) {
+        Optional<Reference> subtree,
+        long digest) {
     /** More holes than that a file does not have here: the smaller ones are content. */
     public static final int MAX_HOLES = 1 << 16;
 
@@ -86,6 +90,79 @@ public record ManifestEntry(
                                 && content.size() == 1
                                 && dataBytes(size, holes) <= Frame.MAX_PLAIN_BYTES - offset,
                 "an offset only into the one chunk of a small file");
+    }
+
+    /** An entry without a digest. */
+    public ManifestEntry(
+            byte[] name,
+            Type type,
+            FileAttributes attributes,
+            long size,
+            byte[] linkTarget,
+            int hardlink,
+            long device,
+            List<Hole> holes,
+            List<Reference> content,
+            int offset,
+            Optional<Reference> subtree) {
+        this(
+                name,
+                type,
+                attributes,
+                size,
+                linkTarget,
+                hardlink,
+                device,
+                holes,
+                content,
+                offset,
+                subtree,
+                0);
+    }
+
+    /** The same entry with this digest. */
+    public ManifestEntry withDigest(long value) {
+        return value == digest
+                ? this
+                : new ManifestEntry(
+                        name,
+                        type,
+                        attributes,
+                        size,
+                        linkTarget,
+                        hardlink,
+                        device,
+                        holes,
+                        content,
+                        offset,
+                        subtree,
+                        value);
+    }
+
+    /** The digest of a file that consists of the first {@code length} of these bytes. */
+    public static long digestOf(byte[] bytes, int length) {
+        return ByteBuffer.wrap(Frame.id(bytes, 0, length).bytes()).getLong();
+    }
+
+    /**
+     * A number that differs when the content, link target or device number does. It can also differ for equal content that is
+     * stored in other chunks. Fetches nothing.
+     */
+    public long contentId() {
+        if (digest != 0) {
+            return digest;
+        }
+        MessageDigest hash = Frame.sha256();
+        ByteBuffer layout =
+                ByteBuffer.allocate(16 + 16 * holes.size())
+                        .putLong(device)
+                        .putInt(offset)
+                        .putInt(holes.size());
+        holes.forEach(hole -> layout.putLong(hole.offset()).putLong(hole.length()));
+        hash.update(layout.array());
+        List<Reference> roots = content instanceof ReferenceList list ? list.roots() : content;
+        roots.forEach(root -> hash.update(root.id().bytes()));
+        return ByteBuffer.wrap(hash.digest(linkTarget)).getLong();
     }
 
     /** A file of these chunks, without holes. */
@@ -230,6 +307,7 @@ public record ManifestEntry(
                 && holes.equals(that.holes)
                 && content.equals(that.content)
                 && offset == that.offset
+                && digest == that.digest
                 && subtree.equals(that.subtree);
     }
 

@@ -311,7 +311,8 @@ public final class ManifestReader {
                     holes(entry),
                     split ? split(subtree.get(), entry) : inline(in.children(), entry),
                     entry.getOffset(),
-                    split ? Optional.empty() : subtree);
+                    split ? Optional.empty() : subtree,
+                    entry.getDigest());
         } catch (FormatException | StoreException.Corrupt e) {
             throw corrupt(node, e.getMessage());
         }
@@ -523,6 +524,11 @@ public final class ManifestReader {
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
+        }
+
+        @Override
+        List<Reference> roots() {
+            return List.of(root);
         }
 
         private Reference find(int index) throws IOException {

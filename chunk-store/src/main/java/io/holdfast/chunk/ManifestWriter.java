@@ -332,7 +332,8 @@ public final class ManifestWriter {
                         .setLinkTarget(ByteString.copyFrom(entry.linkTarget()))
                         .setHardlink(entry.hardlink())
                         .setDevice(entry.device())
-                        .setOffset(entry.offset());
+                        .setOffset(entry.offset())
+                        .setDigest(entry.digest());
         // Names of one byte a char: the map's order is that of the bytes.
         attributes
                 .xattrs()

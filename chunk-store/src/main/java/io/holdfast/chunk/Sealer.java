@@ -1,20 +1,9 @@
 package io.holdfast.chunk;
 
-import com.github.luben.zstd.Zstd;
-import com.github.luben.zstd.ZstdCompressCtx;
-import java.lang.ref.Cleaner;
-import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
-import java.util.UUID;
 import javax.crypto.Cipher;
 import javax.crypto.Mac;
-import javax.crypto.spec.GCMParameterSpec;
-import javax.crypto.spec.SecretKeySpec;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Compresses, seals and names chunks with a client's {@link ClientKeys}. {@link Opener} is the way back.
@@ -37,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe: one per thread; the ciphers and buffers in it are reused.
  */
 public final class Sealer implements AutoCloseable {
-    private static final Cleaner CLEANER = Cleaner.create();
+
     static final byte RAW = 0;
     static final byte ZSTD = 1;
     static final int TAG_BITS = 8 * Frame.TAG_BYTES;
@@ -45,25 +34,13 @@ public final class Sealer implements AutoCloseable {
     /** Bytes of a {@link #fingerprint}. */
     public static final int FINGERPRINT_BYTES = 16;
 
-    /** From here on zstd's level is 2, which saves a twelfth of the store; below, level 1 does as well. */
-    private static final int LARGE_BYTES = 16 << 10;
-
     /** Bytes given to the cipher at once: many small calls are compiled soon, few large ones never. */
     static final int STEP_BYTES = 4096;
 
-    private static final byte[] NONCE = new byte[Frame.NONCE_BYTES];
-
-    private final boolean compresses;
-    private final UUID domain;
+    private final FrameEncoder encoder;
     private final Mac data;
     private final Mac node;
     private final Fingerprints fingerprints;
-    private final MessageDigest sha256 = Frame.sha256();
-    private final Compressor compressor = new Compressor();
-    private final Cleaner.Cleanable cleanable;
-    private Cipher cipher = cipher();
-    private byte[] scratch = new byte[0];
-    private byte[] lastKey = new byte[0];
 
     /** A chunk as it is stored, and what it takes to read it. The array is the receiver's. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -80,12 +57,10 @@ public final class Sealer implements AutoCloseable {
     }
 
     private Sealer(ClientKeys keys, boolean compresses) {
-        this.compresses = compresses;
-        this.domain = keys.domain();
+        this.encoder = new FrameEncoder(keys.domain(), compresses);
         this.data = keys.dataMac();
         this.node = keys.nodeMac();
         this.fingerprints = new Fingerprints(keys);
-        this.cleanable = CLEANER.register(this, compressor);
     }
 
     static Cipher cipher() {
@@ -126,106 +101,22 @@ public final class Sealer implements AutoCloseable {
             int offset,
             int length,
             List<ChunkId> children) {
-        Objects.checkFromIndexSize(offset, length, plain.length);
-        if (length > Frame.MAX_PLAIN_BYTES || children.size() > Frame.MAX_CHILDREN) {
-            throw new IllegalArgumentException(
-                    "%s of %d bytes with %d children; at most %d bytes and %d children"
-                            .formatted(
-                                    kind,
-                                    length,
-                                    children.size(),
-                                    Frame.MAX_PLAIN_BYTES,
-                                    Frame.MAX_CHILDREN));
-        }
-        int sealedBytes = pack(plain, offset, length);
-        int headerBytes = Frame.headerBytes(children.size());
-        byte[] frame = new byte[headerBytes + sealedBytes + Frame.TAG_BYTES];
-        Frame.writeHeader(frame, kind, domain, children);
-        secret.update(frame, 0, headerBytes);
-        secret.update(scratch, 0, sealedBytes);
-        byte[] key = secret.doFinal();
-        if (Arrays.equals(key, lastKey)) {
-            cipher = cipher(); // the same message again: Java's refuses one key and nonce twice
-            // running
-        }
-        encrypt(frame, headerBytes, sealedBytes, key);
-        sha256.update(frame);
-        lastKey = key;
-        return new Sealed(Reference.of(ChunkId.of(sha256.digest()), key), frame);
-    }
-
-    private void encrypt(byte[] frame, int headerBytes, int sealedBytes, byte[] key) {
-        try {
-            cipher.init(
-                    Cipher.ENCRYPT_MODE,
-                    new SecretKeySpec(key, "AES"),
-                    new GCMParameterSpec(TAG_BITS, NONCE));
-            cipher.updateAAD(frame, 0, headerBytes);
-            int at = headerBytes;
-            for (int from = 0; from < sealedBytes; from += STEP_BYTES) {
-                int bytes = Math.min(STEP_BYTES, sealedBytes - from);
-                at += cipher.update(scratch, from, bytes, frame, at);
-            }
-            cipher.doFinal(frame, at);
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("AES-GCM refused to seal a chunk", e);
-        }
-    }
-
-    /** Puts codec, length and content into the scratch buffer; answers how many bytes they are. */
-    private int pack(byte[] plain, int offset, int length) {
-        int needed = Frame.SEAL_PREFIX_BYTES + (int) Zstd.compressBound(length);
-        if (scratch.length < needed) {
-            scratch = new byte[Math.max(needed, Math.min(2 * scratch.length, 5 << 20))];
-        }
-        byte codec = RAW;
-        int contentBytes = length;
-        if (compresses && length > 0) {
-            int compressed =
-                    compressor
-                            .context()
-                            .setLevel(length < LARGE_BYTES ? 1 : 2)
-                            .compressByteArray(
-                                    scratch,
-                                    Frame.SEAL_PREFIX_BYTES,
-                                    scratch.length - Frame.SEAL_PREFIX_BYTES,
-                                    plain,
-                                    offset,
-                                    length);
-            if (compressed < length) {
-                codec = ZSTD;
-                contentBytes = compressed;
-            }
-        }
-        if (codec == RAW) {
-            System.arraycopy(plain, offset, scratch, Frame.SEAL_PREFIX_BYTES, length);
-        }
-        ByteBuffer.wrap(scratch).put(codec).putInt(length);
-        return Frame.SEAL_PREFIX_BYTES + contentBytes;
+        return encoder.encode(
+                kind,
+                plain,
+                offset,
+                length,
+                children,
+                (header, packed) -> {
+                    secret.update(header);
+                    secret.update(packed);
+                    return secret.doFinal();
+                });
     }
 
     /** Frees what zstd holds outside the heap; happens by itself when a sealer is forgotten. */
     @Override
     public void close() {
-        cleanable.clean();
-    }
-
-    /** The native context, made when first needed. Must not refer to the sealer. */
-    private static final class Compressor implements Runnable {
-        private @Nullable ZstdCompressCtx context;
-
-        ZstdCompressCtx context() {
-            if (context == null) {
-                context = new ZstdCompressCtx();
-            }
-            return context;
-        }
-
-        @Override
-        public void run() {
-            if (context != null) {
-                context.close();
-            }
-        }
+        encoder.close();
     }
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** What these bytes miss, a backup would take for unchanged. */
 class EntryBytesTest {
-    private static final int VALUES = 23;
+    private static final int VALUES = 24;
 
     private static byte[] bytes(IntSupplier next) {
         return new byte[] {(byte) next.getAsInt()};
@@ -47,13 +47,14 @@ class EntryBytesTest {
                         new TreeMap<>(Map.of("user." + n.getAsInt(), bytes(n))));
         return List.of(
                 ManifestEntry.file(
-                        bytes(n),
-                        rich,
-                        9L * n.getAsInt(),
-                        n.getAsInt(),
-                        List.of(new Hole(n.getAsInt(), n.getAsInt())),
-                        List.of(reference(n)),
-                        n.getAsInt()),
+                                bytes(n),
+                                rich,
+                                9L * n.getAsInt(),
+                                n.getAsInt(),
+                                List.of(new Hole(n.getAsInt(), n.getAsInt())),
+                                List.of(reference(n)),
+                                n.getAsInt())
+                        .withDigest(n.getAsInt()),
                 ManifestEntry.directory(bytes(n), plain, reference(n)),
                 ManifestEntry.special(bytes(n), Type.SYMLINK, plain, bytes(n), 0, 0),
                 ManifestEntry.special(
@@ -77,7 +78,7 @@ class EntryBytesTest {
         assertThat(List.of(ManifestEntry.class, FileAttributes.class, Timestamp.class, Hole.class))
                 .as("a new field belongs into EntryBytes, and into this test")
                 .map(type -> type.getRecordComponents().length)
-                .containsExactly(11, 8, 2, 2);
+                .containsExactly(12, 8, 2, 2);
     }
 
     @Test

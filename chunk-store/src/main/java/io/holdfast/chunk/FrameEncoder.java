@@ -1,0 +1,171 @@
+package io.holdfast.chunk;
+
+import static io.holdfast.chunk.Sealer.RAW;
+import static io.holdfast.chunk.Sealer.STEP_BYTES;
+import static io.holdfast.chunk.Sealer.TAG_BITS;
+import static io.holdfast.chunk.Sealer.ZSTD;
+
+import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdCompressCtx;
+import io.holdfast.chunk.Sealer.Sealed;
+import java.lang.ref.Cleaner;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.BiFunction;
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
+
+/** Compresses and encrypts chunks into the frames that {@link Sealer} describes. Holds no client secret. Not thread-safe. */
+public final class FrameEncoder implements AutoCloseable {
+    private static final Cleaner CLEANER = Cleaner.create();
+
+    /** From here on zstd's level is 2, which saves a twelfth of the store; below, level 1 does as well. */
+    private static final int LARGE_BYTES = 16 << 10;
+
+    private static final byte[] NONCE = new byte[Frame.NONCE_BYTES];
+
+    private final UUID domain;
+    private final boolean compresses;
+    private final MessageDigest sha256 = Frame.sha256();
+    private final Compressor compressor = new Compressor();
+    private final Cleaner.Cleanable cleanable;
+    private Cipher cipher = Sealer.cipher();
+    private byte[] scratch = new byte[0];
+    private byte[] lastKey = new byte[0];
+
+    /** An encoder for the frames of one dedup domain. */
+    public FrameEncoder(UUID domain, boolean compresses) {
+        this.domain = domain;
+        this.compresses = compresses;
+        this.cleanable = CLEANER.register(this, compressor);
+    }
+
+    /**
+     * Whether these bytes encode to the data chunk that a reference names. The trial frame must never leave this method: for other
+     * bytes it reuses the chunk's key and nonce.
+     */
+    public boolean matches(Reference chunk, byte[] plain, int offset, int length) {
+        return encode(FrameKind.DATA, plain, offset, length, List.of(), (_, _) -> chunk.key())
+                .reference()
+                .equals(chunk);
+    }
+
+    /** @param keyOf gives the content key for a frame's header and packed bytes */
+    Sealed encode(
+            FrameKind kind,
+            byte[] plain,
+            int offset,
+            int length,
+            List<ChunkId> children,
+            BiFunction<ByteBuffer, ByteBuffer, byte[]> keyOf) {
+        Objects.checkFromIndexSize(offset, length, plain.length);
+        if (length > Frame.MAX_PLAIN_BYTES || children.size() > Frame.MAX_CHILDREN) {
+            throw new IllegalArgumentException(
+                    "%s of %d bytes with %d children; at most %d bytes and %d children"
+                            .formatted(
+                                    kind,
+                                    length,
+                                    children.size(),
+                                    Frame.MAX_PLAIN_BYTES,
+                                    Frame.MAX_CHILDREN));
+        }
+        int sealedBytes = pack(plain, offset, length);
+        int headerBytes = Frame.headerBytes(children.size());
+        byte[] frame = new byte[headerBytes + sealedBytes + Frame.TAG_BYTES];
+        Frame.writeHeader(frame, kind, domain, children);
+        byte[] key =
+                keyOf.apply(
+                        ByteBuffer.wrap(frame, 0, headerBytes),
+                        ByteBuffer.wrap(scratch, 0, sealedBytes));
+        if (Arrays.equals(key, lastKey)) {
+            // Java's cipher refuses the same key and nonce twice in a row.
+            cipher = Sealer.cipher();
+        }
+        encrypt(frame, headerBytes, sealedBytes, key);
+        sha256.update(frame);
+        lastKey = key;
+        return new Sealed(Reference.of(ChunkId.of(sha256.digest()), key), frame);
+    }
+
+    private void encrypt(byte[] frame, int headerBytes, int sealedBytes, byte[] key) {
+        try {
+            cipher.init(
+                    Cipher.ENCRYPT_MODE,
+                    new SecretKeySpec(key, "AES"),
+                    new GCMParameterSpec(TAG_BITS, NONCE));
+            cipher.updateAAD(frame, 0, headerBytes);
+            int at = headerBytes;
+            for (int from = 0; from < sealedBytes; from += STEP_BYTES) {
+                int bytes = Math.min(STEP_BYTES, sealedBytes - from);
+                at += cipher.update(scratch, from, bytes, frame, at);
+            }
+            cipher.doFinal(frame, at);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("AES-GCM refused to seal a chunk", e);
+        }
+    }
+
+    /** Puts codec, length and content into the scratch buffer; answers how many bytes they are. */
+    private int pack(byte[] plain, int offset, int length) {
+        int needed = Frame.SEAL_PREFIX_BYTES + (int) Zstd.compressBound(length);
+        if (scratch.length < needed) {
+            scratch = new byte[Math.max(needed, Math.min(2 * scratch.length, 5 << 20))];
+        }
+        byte codec = RAW;
+        int contentBytes = length;
+        if (compresses && length > 0) {
+            int compressed =
+                    compressor
+                            .context()
+                            .setLevel(length < LARGE_BYTES ? 1 : 2)
+                            .compressByteArray(
+                                    scratch,
+                                    Frame.SEAL_PREFIX_BYTES,
+                                    scratch.length - Frame.SEAL_PREFIX_BYTES,
+                                    plain,
+                                    offset,
+                                    length);
+            if (compressed < length) {
+                codec = ZSTD;
+                contentBytes = compressed;
+            }
+        }
+        if (codec == RAW) {
+            System.arraycopy(plain, offset, scratch, Frame.SEAL_PREFIX_BYTES, length);
+        }
+        ByteBuffer.wrap(scratch).put(codec).putInt(length);
+        return Frame.SEAL_PREFIX_BYTES + contentBytes;
+    }
+
+    /** Frees what zstd holds outside the heap; happens by itself when an encoder is forgotten. */
+    @Override
+    public void close() {
+        cleanable.clean();
+    }
+
+    /** The native context, made when first needed. Must not refer to the encoder. */
+    private static final class Compressor implements Runnable {
+        private @Nullable ZstdCompressCtx context;
+
+        ZstdCompressCtx context() {
+            if (context == null) {
+                context = new ZstdCompressCtx();
+            }
+            return context;
+        }
+
+        @Override
+        public void run() {
+            if (context != null) {
+                context.close();
+            }
+        }
+    }
+}
