@@ -374,7 +374,7 @@ record Shrinkage(String source, How how, long before, long now) {
                                 .collect(Collectors.joining());
                 yield "Source "
                         + source
-                        + " is not there, or a symlink, and not in this backup. The backups before"
+                        + " is not there, or a symlink or device, and not in this backup. The backups before"
                         + " stay. Mount it; if it has moved, or is gone for good, name all sources"
                         + " that there are: holdfast client set "
                         + client.name()

@@ -44,13 +44,22 @@ final class AttributeWriter {
                 .xattrs()
                 .reversed()
                 .forEach((name, value) -> {
-                    if (!strips || !name.equals(Privileged.CAPABILITIES)) {
+                    if (!FileScanner.NETWORK_ACLS.contains(name)
+                            && (!strips || !name.equals(Privileged.CAPABILITIES))) {
                         xattr(fd, path, name, value);
                     }
                 });
         if (entry.type() != ManifestEntry.Type.SYMLINK) {
             Posix.fchmod(fd, attributes.mode() & ~(strips ? Privileged.SET_UID_OR_GID : 0), path);
         }
+        // After the mode: chmod rewrites an NFSv4 ACL.
+        attributes
+                .xattrs()
+                .forEach((name, value) -> {
+                    if (FileScanner.NETWORK_ACLS.contains(name)) {
+                        xattr(fd, path, name, value);
+                    }
+                });
         Posix.futimens(fd, attributes.modified(), path);
     }
 

@@ -88,7 +88,7 @@ public final class BackupJob {
      * What was made. Bytes and files are those that the piece represents, changed or not.
      *
      * @param sourceFiles of several sources: how many files each has, in the order of {@link Spec#sources}; -1 of
-     *     one that is not there or a symlink, -2 of an empty folder
+     *     one that is not there, or neither file nor folder, -2 of an empty folder
      * @param leftOut files and folders that could not be read, or kept
      * @param mounted folders on which a disk is mounted, as absolute paths for people
      * @param unmounted those of {@link Spec#mounted} that are folders like any other now
@@ -112,11 +112,13 @@ public final class BackupJob {
      * What the readers of one walk of the tree share.
      *
      * @param source the real path of what is backed up
+     * @param store the incarnation of the store that receives the backup
      * @param lacking chunks that the storage has lost, whatever the cache says
      */
     record Pass(
             Spec spec,
             Path source,
+            UUID store,
             Moment moment,
             Set<ChunkId> lacking,
             JobMonitor monitor,
@@ -214,7 +216,16 @@ public final class BackupJob {
                                     : KnownFiles.NONE;
                     FileCache.Writer next = new FileCache.Writer(cacheFile, cacheKey)) {
                 NextCache notes = new NextCache(next, partFile);
-                Pass walk = new Pass(spec, source, moment, lacking, monitor, clock, hook);
+                Pass walk =
+                        new Pass(
+                                spec,
+                                source,
+                                storage.incarnation(),
+                                moment,
+                                lacking,
+                                monitor,
+                                clock,
+                                hook);
                 TreeReader tree = new TreeReader(walk, scanner, known, notes);
                 switch (new PieceWriter(piece, keys, storage, monitor, notes).write(tree)) {
                     case PieceWriter.Committed done -> {

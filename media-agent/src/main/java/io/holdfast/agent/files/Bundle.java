@@ -67,7 +67,9 @@ public final class Bundle {
         }
         int offset = 0;
         for (FileCache.Known file : files) {
-            if (file.place().offset() != offset
+            // A cache of an earlier release has no digests: such a bundle is read once more.
+            if (file.digest() == 0
+                    || file.place().offset() != offset
                     || file.place().total() != first.place().total()
                     || file.content().size() != 1
                     || !chunk(file).equals(chunk(first))) {

@@ -5,11 +5,13 @@ import io.holdfast.agent.piece.KnownChunk;
 import io.holdfast.agent.piece.PartPieces;
 import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +29,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class ContentReader {
     private static final long RACY_NANOS = 2_000_000_000L;
+
+    /** Longer than the kernel's default lease-break-time of 45 s. */
+    private static final Duration LEASE_BREAK = Duration.ofSeconds(60);
+
+    private static final long LEASE_POLL_NANOS = 20_000_000;
 
     private final Path source;
     private final Set<ChunkId> lacking;
@@ -108,8 +116,7 @@ final class ContentReader {
             long nowNanos = clock.millis() * 1_000_000L;
             try {
                 hook.beforeRead(path);
-                try (OpenFile file =
-                        OpenFile.open(FileScanner.open(folders, folder.path()), name)) {
+                try (OpenFile file = open(folder, name)) {
                     FileScanner.Stat before = file.stat();
                     List<KnownChunk> chunks = Collections.synchronizedList(new ArrayList<>(1));
                     if (before.size() > small.length) {
@@ -137,6 +144,7 @@ final class ContentReader {
                                         read.holes(),
                                         chunks,
                                         Bundle.Place.NONE,
+                                        digest(before, read),
                                         settled));
                     }
                 }
@@ -149,6 +157,32 @@ final class ContentReader {
                 return Optional.empty();
             }
         }
+    }
+
+    /** Opens a file, waiting for an NFS or Samba client to give up its write lease. The first attempt asks it to. */
+    private OpenFile open(SourceFolder folder, byte[] name) throws IOException {
+        long start = System.nanoTime();
+        while (true) {
+            try {
+                return OpenFile.open(FileScanner.open(folders, folder.path()), name);
+            } catch (Posix.Failure e) {
+                if (e.errno() != Posix.EAGAIN
+                        || System.nanoTime() - start > LEASE_BREAK.toNanos()) {
+                    throw e;
+                }
+                monitor.checkCancelled();
+                LockSupport.parkNanos(LEASE_POLL_NANOS);
+            }
+        }
+    }
+
+    /** The digest of a tiny file that was just read into {@link #small}; 0 for others. */
+    private long digest(FileScanner.Stat stat, OpenFile.Data read) {
+        long size = stat.size();
+        boolean tiny = size > 0 && size <= Bundle.FILE_BYTES && size < small.length;
+        return tiny && read.position() == size && read.holes().isEmpty()
+                ? ManifestEntry.digestOf(small, (int) size)
+                : 0;
     }
 
     /** Reads what is between the holes. */

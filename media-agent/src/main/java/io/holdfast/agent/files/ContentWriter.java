@@ -231,7 +231,7 @@ final class ContentWriter implements AutoCloseable {
                 throw new JobFailed(
                         "The target is full at "
                                 + PathBytes.text(file.path())
-                                + "; what was restored stays. Free space, then restore again");
+                                + "; what was restored stays, and no other file was changed. Free space, then restore again with --overwrite changed");
             }
             drop(file, "not restored: " + FileScanner.reason(e));
         }
@@ -313,6 +313,11 @@ final class ContentWriter implements AutoCloseable {
             attributes.set(at.fd, path, entry, false);
             if (FlagWriter.hasLast(entry)) {
                 flags.setLater(file.at(), entry, Posix.fstat(at.fd, path));
+            }
+            if (spec.overwrite().replaces() && Existing.at(folders, path) != null) {
+                // Otherwise a power loss or a late write error could cost both the old and the new
+                // file.
+                Posix.fsync(at.fd, path);
             }
             if (spec.overwrite() == Overwrite.OLDER) {
                 FileScanner.Stat now = Existing.at(folders, path);
@@ -396,7 +401,7 @@ final class ContentWriter implements AutoCloseable {
         return both;
     }
 
-    private static boolean isZero(byte[] bytes, int from, int to) {
+    static boolean isZero(byte[] bytes, int from, int to) {
         for (int at = from; at < to; at += ZEROS.length) {
             int length = Math.min(ZEROS.length, to - at);
             if (!Arrays.equals(bytes, at, at + length, ZEROS, 0, length)) {

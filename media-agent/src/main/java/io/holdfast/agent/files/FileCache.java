@@ -38,13 +38,14 @@ import org.jspecify.annotations.Nullable;
  * bytes a folder) is held in memory.
  *
  * <pre>
- * file    = magic "HFCACHE4"  u32 length  key bytes  u32 crc32c(key bytes)
+ * file    = magic "HFCACHE5"  u32 length  key bytes  u32 crc32c(key bytes)
  *           block*            u32 count (u64 hash, u64 offset)*  u32 crc32c(index)
  *                     32 piece  u64 index offset  magic
  * block   = u32 length  u32 crc32c(payload)  payload
  * payload = u32 n path  u32 count  file*
- * file    = u16 n name  i64 size mtime ctime inode device  u32 flags  place  u32 n hole  u32 n chunk
+ * file    = u16 n name  i64 size mtime ctime inode digest  u32 flags  place  u32 n hole  u32 n chunk
  *           the top bit of flags: the file has no extended attributes
+ *           before "HFCACHE5": a device number for the digest, and that bit overlooked some ACLs; both are ignored
  * place   = u16 offset total, of a file in a {@link Bundle}; else zeros. "HFCACHE3" is the same without it
  * hole    = i64 offset length
  * chunk   = 32 id  32 content key  16 fingerprint
@@ -61,8 +62,8 @@ public final class FileCache implements Closeable {
     /** Under this name a folder has its own manifest nodes. */
     static final Name NODES = new Name(new byte[0]);
 
-    private static final long MAGIC = 0x48464341_43484534L; // HFCACHE4
-    private static final long WITHOUT_BUNDLES = MAGIC - 1;
+    private static final long MAGIC = 0x48464341_43484535L; // HFCACHE5
+    private static final long WITHOUT_BUNDLES = MAGIC - 2;
 
     /** Linux keeps this flag of files for others to use; a program that does not know it here drops it. */
     private static final int BARE = 1 << 31;
@@ -87,11 +88,10 @@ public final class FileCache implements Closeable {
     private final long[] hashes;
     private final long[] offsets;
     private final ChunkId piece;
-    private final boolean hasPlaces;
+    private final long magic;
 
-    private FileCache(
-            FileChannel file, long[] hashes, long[] offsets, ChunkId piece, boolean hasPlaces) {
-        this.hasPlaces = hasPlaces;
+    private FileCache(FileChannel file, long[] hashes, long[] offsets, ChunkId piece, long magic) {
+        this.magic = magic;
         this.file = file;
         this.hashes = hashes;
         this.offsets = offsets;
@@ -126,6 +126,7 @@ public final class FileCache implements Closeable {
     /**
      * One file as it was when it was read. Times in nanoseconds since 1970.
      *
+     * @param digest as in its manifest entry
      * @param bare whether it is known to have no extended attributes; to give it one changes its ctime
      */
     @SuppressWarnings("ArrayRecordComponent")
@@ -135,7 +136,7 @@ public final class FileCache implements Closeable {
             long mtimeNanos,
             long ctimeNanos,
             long inode,
-            long device,
+            long digest,
             int flags,
             boolean bare,
             List<Hole> holes,
@@ -153,13 +154,12 @@ public final class FileCache implements Closeable {
                     NODES.bytes(), 0, 0, 0, 0, 0, 0, false, List.of(), nodes, Bundle.Place.NONE);
         }
 
-        /** True when a file with these attributes has not been written since. */
-        public boolean same(long size, long mtimeNanos, long ctimeNanos, long inode, long device) {
+        /** True when a file with these attributes has not been written since. Its device number is not compared: a remount may change it. */
+        public boolean same(long size, long mtimeNanos, long ctimeNanos, long inode) {
             return this.size == size
                     && this.mtimeNanos == mtimeNanos
                     && this.ctimeNanos == ctimeNanos
-                    && this.inode == inode
-                    && this.device == device;
+                    && this.inode == inode;
         }
     }
 
@@ -208,7 +208,7 @@ public final class FileCache implements Closeable {
     private static FileCache read(Path path, FileChannel file, Key key) throws IOException {
         ByteBuffer head = at(file, 0, 12);
         long magic = head.getLong();
-        if (magic != MAGIC && magic != WITHOUT_BUNDLES) {
+        if (magic > MAGIC || magic < WITHOUT_BUNDLES) {
             throw new Unusable(path, "not a file cache of this version");
         }
         int keyBytes = head.getInt();
@@ -252,8 +252,7 @@ public final class FileCache implements Closeable {
         if (index.getInt() != (int) crc.getValue()) {
             throw new Unusable(path, "damaged (checksum of the index)");
         }
-        return new FileCache(
-                file, hashes, offsets, ChunkId.of(end, 0, ChunkId.BYTES), magic == MAGIC);
+        return new FileCache(file, hashes, offsets, ChunkId.of(end, 0, ChunkId.BYTES), magic);
     }
 
     /**
@@ -330,10 +329,10 @@ public final class FileCache implements Closeable {
             long mtime = payload.getLong();
             long ctime = payload.getLong();
             long inode = payload.getLong();
-            long device = payload.getLong();
+            long digest = payload.getLong();
             int flags = payload.getInt();
             Bundle.Place place =
-                    hasPlaces
+                    magic != WITHOUT_BUNDLES
                             ? new Bundle.Place(payload.getChar(), payload.getChar())
                             : Bundle.Place.NONE;
             int holeCount = payload.getInt();
@@ -367,9 +366,9 @@ public final class FileCache implements Closeable {
                             mtime,
                             ctime,
                             inode,
-                            device,
+                            magic == MAGIC ? digest : 0,
                             flags & ~BARE,
-                            (flags & BARE) != 0,
+                            magic == MAGIC && (flags & BARE) != 0,
                             holes,
                             content,
                             place));
@@ -512,7 +511,7 @@ public final class FileCache implements Closeable {
         private static void put(Known known, ByteBuffer data) {
             data.putShort((short) known.name().length).put(known.name());
             data.putLong(known.size()).putLong(known.mtimeNanos()).putLong(known.ctimeNanos());
-            data.putLong(known.inode()).putLong(known.device());
+            data.putLong(known.inode()).putLong(known.digest());
             data.putInt(known.bare() ? known.flags() | BARE : known.flags() & ~BARE);
             data.putChar((char) known.place().offset()).putChar((char) known.place().total());
             data.putInt(known.holes().size());

@@ -18,6 +18,7 @@ record FileContent(
         List<ManifestEntry.Hole> holes,
         List<KnownChunk> chunks,
         Bundle.Place place,
+        long digest,
         boolean cacheable) {
     /** Of a file that has not changed since it was read. */
     static FileContent of(FileScanner.Stat stat, FileCache.Known known) {
@@ -29,28 +30,29 @@ record FileContent(
                 known.holes(),
                 known.content(),
                 known.place(),
+                known.digest(),
                 true);
     }
 
     /** The same file, whose bytes are in a bundle. */
     FileContent in(KnownChunk bundle, Bundle.Place at) {
-        return new FileContent(stat, flags, bare, size, holes, List.of(bundle), at, cacheable);
+        return new FileContent(
+                stat, flags, bare, size, holes, List.of(bundle), at, digest, cacheable);
     }
 
     /**
      * What the cache keeps of it.
      *
-     * @param device by the number that lasts
      * @param seenAll whether the agent sees extended attributes of every kind
      */
-    FileCache.Known known(byte[] name, long device, boolean seenAll) {
+    FileCache.Known known(byte[] name, boolean seenAll) {
         return new FileCache.Known(
                 name,
                 stat.size(),
                 stat.mtimeNanos(),
                 stat.ctimeNanos(),
                 stat.inode(),
-                device,
+                digest,
                 flags,
                 bare && seenAll,
                 holes,

@@ -1,9 +1,11 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Timestamp;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -20,10 +22,12 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  *       with a slash: {@code /var/cache}, {@code build/*.o}. What is below an excluded folder is
  *       excluded too, and no pattern takes it in again. Otherwise the last pattern that fits decides, and one that begins with {@code !} takes
  *       in again what those before it leave out. The syntax is that of {@link Glob}.
- *   <li>Extended attributes of users ({@code user.*}), access control lists, capabilities, and
+ *   <li>Extended attributes of users ({@code user.*}), access control lists (POSIX, NFSv4, Samba), capabilities, and
  *       {@code trusted.*} as root. Not those that belong to the machine ({@code security.selinux},
  *       {@code security.ima}).
  *   <li>The flags that {@code chattr} sets, and the holes of sparse files.
@@ -54,6 +58,17 @@ import org.jspecify.annotations.Nullable;
 public final class FileScanner {
     static final String ACCESS_ACL = "system.posix_acl_access";
     static final String DEFAULT_ACL = "system.posix_acl_default";
+
+    /** The ACLs of NFSv4 mounts, and those that Samba keeps. */
+    static final Set<String> NETWORK_ACLS =
+            Set.of(
+                    "system.nfs4_acl",
+                    "system.nfs4_acl_xdr",
+                    "security.NTACL",
+                    "security.nfs4acl_ndr",
+                    "security.nfs4acl_xdr");
+
+    private static final int MOST_SKIPPED_NAMES = 20;
 
     /** Whose names are remembered; each file of a thief's tree may have another one. */
     private static final int MOST_OWNERS = 50_000;
@@ -90,6 +105,8 @@ public final class FileScanner {
 
     private final Rules rules;
     private final List<Rule> patterns = new ArrayList<>();
+    private final Set<String> unmatched = ConcurrentHashMap.newKeySet();
+    private final Map<String, Long> skippedXattrs = new ConcurrentSkipListMap<>();
     private final Map<Integer, String> users = new ConcurrentHashMap<>();
     private final Map<Integer, String> groups = new ConcurrentHashMap<>();
 
@@ -122,9 +139,11 @@ public final class FileScanner {
      * @param ofFolders whether it fits folders alone
      * @param out whether it leaves out what fits; else that is taken in again
      */
-    private record Rule(Pattern glob, boolean ofName, boolean ofFolders, boolean out) {
-        boolean fits(Path relative) {
-            return glob.matcher((ofName ? relative.getFileName() : relative).toString()).matches();
+    private record Rule(String text, Pattern glob, boolean ofName, boolean ofFolders, boolean out) {
+        boolean fits(String relative) {
+            return glob.matcher(
+                            ofName ? relative.substring(relative.lastIndexOf('/') + 1) : relative)
+                    .matches();
         }
     }
 
@@ -135,6 +154,7 @@ public final class FileScanner {
      */
     public FileScanner(Rules rules) {
         this.rules = rules;
+        unmatched.addAll(rules.exclude());
         for (String pattern : rules.exclude()) {
             boolean out = !pattern.startsWith("!");
             String trimmed = pattern.substring(out ? 0 : 1).replaceAll("/+$", "");
@@ -144,7 +164,7 @@ public final class FileScanner {
             }
             try {
                 boolean ofName = trimmed.indexOf('/') < 0;
-                patterns.add(new Rule(glob(trimmed), ofName, pattern.endsWith("/"), out));
+                patterns.add(new Rule(pattern, glob(trimmed), ofName, pattern.endsWith("/"), out));
             } catch (PatternSyntaxException e) {
                 throw new IllegalArgumentException(
                         "exclude pattern '" + pattern + "' is not a glob: " + e.getDescription(),
@@ -307,16 +327,40 @@ public final class FileScanner {
      * @param relative path below the source, not empty
      * @param isFolder whether a folder is there; asked only where that matters
      */
-    boolean excluded(Path relative, BooleanSupplier isFolder) {
+    boolean excluded(byte[] relative, BooleanSupplier isFolder) {
+        String path = new String(relative, StandardCharsets.UTF_8);
         boolean out = false;
         for (Rule pattern : patterns) {
-            if (pattern.out() != out
-                    && pattern.fits(relative)
+            if ((pattern.out() != out || unmatched.contains(pattern.text()))
+                    && pattern.fits(path)
                     && (!pattern.ofFolders() || isFolder.getAsBoolean())) {
                 out = pattern.out();
+                unmatched.remove(pattern.text());
             }
         }
         return out;
+    }
+
+    /** At the end of a walk, logs the patterns that matched nothing and the attributes that were not kept. */
+    void report(JobMonitor monitor) {
+        if (!unmatched.isEmpty()) {
+            monitor.info(
+                    HERE,
+                    "exclude patterns that matched nothing: "
+                            + unmatched.stream()
+                                    .sorted()
+                                    .collect(Collectors.joining("', '", "'", "'")));
+        }
+        if (!skippedXattrs.isEmpty()) {
+            monitor.info(
+                    HERE,
+                    "extended attributes that are not backed up, with their number of files: "
+                            + skippedXattrs.entrySet().stream()
+                                    .map(skipped ->
+                                            skipped.getKey() + " (" + skipped.getValue() + ")")
+                                    .collect(Collectors.joining(", ")));
+            skippedXattrs.clear();
+        }
     }
 
     /** Whether there is any pattern that could leave something out. */
@@ -401,6 +445,11 @@ public final class FileScanner {
                     throw new IOException("more than 1 MiB of them");
                 }
                 found.put(attribute, value);
+            } else {
+                boolean named =
+                        skippedXattrs.size() < MOST_SKIPPED_NAMES
+                                || skippedXattrs.containsKey(attribute);
+                skippedXattrs.merge(named ? attribute : "others", 1L, Long::sum);
             }
         }
         return found;
@@ -411,6 +460,7 @@ public final class FileScanner {
         return xattr.startsWith("user.")
                 || xattr.startsWith("trusted.")
                 || xattr.equals("security.capability")
+                || NETWORK_ACLS.contains(xattr)
                 || xattr.equals(ACCESS_ACL)
                 || xattr.equals(DEFAULT_ACL);
     }

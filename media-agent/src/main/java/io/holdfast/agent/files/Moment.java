@@ -99,11 +99,6 @@ final class Moment implements AutoCloseable {
         return !joints.isEmpty() && joints.containsKey(ByteBuffer.wrap(path));
     }
 
-    /** The number that a device has in every backup: each snapshot gets a new one. */
-    long lasting(long device) {
-        return origins.isEmpty() ? device : origins.getOrDefault(device, device);
-    }
-
     /**
      * Opens a folder in its open parent; the caller closes it.
      *

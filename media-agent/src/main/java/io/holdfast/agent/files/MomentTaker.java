@@ -144,7 +144,7 @@ final class MomentTaker {
         for (byte[] at = path;
                 at.length > 0 && !sources.leadsTo(at);
                 at = TargetFolders.parent(at)) {
-            if (scanner.excluded(PathBytes.relative(at), () -> true)) {
+            if (scanner.excluded(at, () -> true)) {
                 return false;
             }
         }

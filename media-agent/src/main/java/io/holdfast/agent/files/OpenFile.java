@@ -69,10 +69,10 @@ final class OpenFile implements AutoCloseable {
         return Posix.flags(fd, name);
     }
 
-    /** Whether it is known to have none of the extended attributes that a backup keeps. */
+    /** Whether it is known to have no extended attributes. */
     boolean isBare() {
         try {
-            return Posix.flistxattr(fd, name).stream().noneMatch(FileScanner::isKept);
+            return Posix.flistxattr(fd, name).isEmpty();
         } catch (Posix.Failure e) {
             return false; // they are asked for again, and the failure is told then
         }
@@ -101,6 +101,23 @@ final class OpenFile implements AutoCloseable {
             at = data < stat.size() ? Posix.seekHole(fd, data, stat.size(), name) : data;
         }
         return found;
+    }
+
+    /** Whether a range reads as zeros. Skips the file's own holes. */
+    boolean isZero(Hole range, Runnable checkCancelled) throws Posix.Failure {
+        long end = range.offset() + range.length();
+        long at = Posix.seekData(fd, range.offset(), end, name);
+        byte[] buffer = new byte[(int) Math.min(end - at, Scratch.CONTENT_BYTES)];
+        while (at < end) {
+            checkCancelled.run();
+            int count =
+                    Posix.pread(fd, buffer, 0, (int) Math.min(buffer.length, end - at), at, name);
+            if (count == 0 || !ContentWriter.isZero(buffer, 0, count)) {
+                return false;
+            }
+            at = Posix.seekData(fd, at + count, end, name);
+        }
+        return true;
     }
 
     /** The bytes between its holes, up to where the file ended when it was opened. */

@@ -12,7 +12,7 @@ final class SourceCounts {
     private final Include sources;
     private final List<LongAdder> files;
     private final Set<Integer> empty = ConcurrentHashMap.newKeySet();
-    private final Set<Integer> linked = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> withoutData = ConcurrentHashMap.newKeySet();
 
     /** @param count of the sources; 0 for a backup of one whole folder */
     SourceCounts(Include sources, int count) {
@@ -39,9 +39,9 @@ final class SourceCounts {
         empty.add(sources.indexOf(path));
     }
 
-    /** The source with this path is a symlink. */
-    void linked(byte[] path) {
-        linked.add(sources.indexOf(path));
+    /** The source with this path is a symlink, device, pipe or socket: its data is not in the backup. */
+    void withoutData(byte[] path) {
+        withoutData.add(sources.indexOf(path));
     }
 
     /** See {@link BackupJob.Result#sourceFiles}. */
@@ -50,7 +50,7 @@ final class SourceCounts {
     }
 
     private long filesOf(int source) {
-        if (!sources.isFound(source) || linked.contains(source)) {
+        if (!sources.isFound(source) || withoutData.contains(source)) {
             return -1;
         }
         return empty.contains(source) ? -2 : files.get(source).sum();

@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>has several names</td><td>read once; every name refers to the same number</td></tr>
  * </table>
  *
- * <p>A file is not read when the {@link FileCache} knows it with the same size, times, inode and
- * device. A file whose inode changed less than two seconds before it was looked at is never put into
+ * <p>A file is not read when the {@link FileCache} knows it with the same size, times and
+ * inode. A file whose inode changed less than two seconds before it was looked at is never put into
  * the cache: a second change within the granularity of its time stamps would not show.
  *
  * <p>Longer than 700 lines because a worker's steps, from listing a folder to writing its node, share all of the reader's state.
@@ -57,6 +57,9 @@ final class TreeReader implements PieceWriter.Source {
 
     private static final String NO_MEMORY =
             "this agent has no memory for more in one folder. Give it more: -Xmx in HOLDFAST_JAVA_OPTS";
+
+    private static final String NO_DATA =
+            "is neither a folder nor a file: the data of a device, pipe or socket is not backed up. For a disk, mount it and name that folder as the source";
 
     private static final int MOST_HALF_RESTORED = 20;
     private static final byte[] TOP = {};
@@ -186,6 +189,7 @@ final class TreeReader implements PieceWriter.Source {
     @Override
     public void beforeCommit() throws IOException {
         hook.beforeCommit();
+        scanner.report(monitor);
         if (fileCount.sum() == 0 && excludedCount.sum() > 0) {
             monitor.warning(
                     TOP,
@@ -222,8 +226,7 @@ final class TreeReader implements PieceWriter.Source {
             return;
         }
         if (stat.type() != ManifestEntry.Type.FILE) {
-            throw new JobFailed(
-                    "Source " + source + " is neither a folder nor a file; back up its folder");
+            throw new JobFailed("Source " + source + " " + NO_DATA);
         }
         // A single file: a folder that is not written, of which only its entry is kept.
         SourceFolder holder = new SourceFolder(null, TreePath.TOP, stat, -1);
@@ -339,6 +342,11 @@ final class TreeReader implements PieceWriter.Source {
                 excludedCount.add(found.size() - 1L);
                 found = found.stream().filter(FileScanner::isCacheTag).toList();
             }
+            if (sources.wants(path)) {
+                found =
+                        StoreFolders.withoutStore(
+                                pass, open, path, found, above == null || sources.leadsTo(path));
+            }
             folder.bytes = Slices.memory(found);
             long held = entryBytes.addAndGet(folder.bytes);
             if (found.size() > hook.folderNames() && held < mostEntryBytes / 4 * 3) {
@@ -416,7 +424,7 @@ final class TreeReader implements PieceWriter.Source {
             }
             if (scanner.excludesAnything()
                     && !sources.leadsTo(relative)
-                    && scanner.excluded(PathBytes.relative(relative), () -> isFolder(path, name))) {
+                    && scanner.excluded(relative, () -> isFolder(path, name))) {
                 excludedCount.increment();
                 return;
             }
@@ -441,12 +449,15 @@ final class TreeReader implements PieceWriter.Source {
                     case SYMLINK, FIFO, CHARACTER_DEVICE, BLOCK_DEVICE ->
                             special(folder, name, stat);
                 }
-                if (stat.type() == ManifestEntry.Type.SYMLINK && sources.names(relative)) {
-                    counts.linked(relative);
+                if (stat.type() != ManifestEntry.Type.FILE
+                        && stat.type() != ManifestEntry.Type.DIRECTORY
+                        && sources.names(relative)) {
+                    counts.withoutData(relative);
                     monitor.warning(
                             relative,
-                            "this source is a symlink, and what it leads to is not in this"
-                                    + " backup; name that as the source");
+                            stat.type() == ManifestEntry.Type.SYMLINK
+                                    ? "this source is a symlink, and what it leads to is not in this backup; name that as the source"
+                                    : "this source " + NO_DATA);
                 }
             } catch (NoSuchFileException e) {
                 monitor.warning(relative, "vanished before it was read");
@@ -561,8 +572,8 @@ final class TreeReader implements PieceWriter.Source {
         }
 
         private boolean isUnchanged(FileScanner.Stat now, FileCache.Known before) {
-            long device = moment.lasting(now.device());
-            return before.same(now.size(), now.mtimeNanos(), now.ctimeNanos(), now.inode(), device)
+
+            return before.same(now.size(), now.mtimeNanos(), now.ctimeNanos(), now.inode())
                     && (lacking.isEmpty() || isHeld(before));
         }
 
@@ -646,20 +657,20 @@ final class TreeReader implements PieceWriter.Source {
             FileScanner.Stat stat = content.stat();
             ManifestEntry file =
                     ManifestEntry.file(
-                            entry,
-                            attributes(folder, name, stat, content.flags(), content.bare()),
-                            content.size(),
-                            inode,
-                            content.holes(),
-                            content.references(),
-                            content.place().offset());
+                                    entry,
+                                    attributes(folder, name, stat, content.flags(), content.bare()),
+                                    content.size(),
+                                    inode,
+                                    content.holes(),
+                                    content.references(),
+                                    content.place().offset())
+                            .withDigest(content.digest());
             if (!add(folder, file)) {
                 return;
             }
             count(folder, name);
             if (content.cacheable()) {
-                folder.remember(
-                        content.known(name, moment.lasting(stat.device()), seesAllAttributes));
+                folder.remember(content.known(name, seesAllAttributes));
             }
         }
 

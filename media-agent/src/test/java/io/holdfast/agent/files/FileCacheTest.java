@@ -91,8 +91,8 @@ class FileCacheTest {
             assertThat(two.holes()).isEqualTo(known(2).holes());
             assertThat(two.place()).isEqualTo(known(2).place());
             assertThat(two.flags()).isEqualTo(2);
-            assertThat(two.same(2000, 2, -2, 9, 5)).isTrue();
-            assertThat(two.same(2000, 2, -2, 10, 5)).isFalse();
+            assertThat(two.same(2000, 2, -2, 9)).isTrue();
+            assertThat(two.same(2000, 2, -2, 10)).isFalse();
             assertThat(cache.folder(bytes("many"))).hasSize(10_000);
         }
     }
@@ -111,7 +111,9 @@ class FileCacheTest {
         Files.write(file, Base64.getMimeDecoder().decode(old));
         try (FileCache cache = FileCache.open(file, key)) {
             FileCache.Known a = cache.folder(bytes("")).get(new FileCache.Name(bytes("a")));
-            assertThat(a.same(5, 1, 2, 3, 4)).isTrue();
+            assertThat(a.same(5, 1, 2, 3)).isTrue();
+            assertThat(a.digest()).isZero();
+            assertThat(a.bare()).as("its ACLs are looked for again").isFalse();
             assertThat(a.content()).hasSize(1);
             assertThat(a.place()).isEqualTo(Bundle.Place.NONE);
         }

@@ -38,7 +38,7 @@ class InodesTest {
     @Test
     void anOldFileIsReadAgainButCountedOnce() {
         FileContent content =
-                new FileContent(null, 0, true, 1, List.of(), List.of(), Bundle.Place.NONE, true);
+                new FileContent(null, 0, true, 1, List.of(), List.of(), Bundle.Place.NONE, 0, true);
         assertThat(inodes.of(1, 5).offer(content)).isTrue();
         assertThat(inodes.of(1, 5).claim(null, () -> {})).isSameAs(content);
 
