@@ -16,7 +16,7 @@ public enum Overwrite {
     /** Those that were changed before the backup's are replaced. */
     OLDER,
 
-    /** Those whose size or time differ from the backup's are replaced: so an interrupted restore goes on. */
+    /** Those whose content or time differ from the backup's are replaced: so an interrupted restore goes on. */
     CHANGED,
 
     /** All are replaced. */

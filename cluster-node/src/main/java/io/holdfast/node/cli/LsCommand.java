@@ -5,6 +5,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -80,7 +81,11 @@ final class LsCommand extends ApiCommand {
                     continue;
                 }
                 table.row(
-                        Text.mode(e.type(), e.mode()),
+                        Text.mode(
+                                Objects.requireNonNullElse(e.blockDevice(), false)
+                                        ? "block device"
+                                        : e.type(),
+                                e.mode()),
                         Integer.toString(e.uid()),
                         Integer.toString(e.gid()),
                         Text.count(e.size()),

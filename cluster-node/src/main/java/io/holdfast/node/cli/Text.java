@@ -120,6 +120,7 @@ final class Text {
                     case "fifo" -> 'p';
                     case "socket" -> 's';
                     case "device" -> 'c';
+                    case "block device" -> 'b';
                     default -> '-';
                 };
         StringBuilder text = new StringBuilder().append(kind);

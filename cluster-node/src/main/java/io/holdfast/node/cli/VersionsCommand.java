@@ -6,6 +6,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -16,7 +17,7 @@ import picocli.CommandLine.Parameters;
         name = "versions",
         description = {
             "Show which versions of a file the backups have, newest first.",
-            "Two backups have the same version when its time, size and rights are the same."
+            "Two backups have the same version when its content, time and rights are the same."
         },
         footer = {"", "Example: holdfast versions db1:/etc/fstab"})
 final class VersionsCommand extends ApiCommand {
@@ -40,7 +41,10 @@ final class VersionsCommand extends ApiCommand {
      */
     private record Version(UUID piece, Moment first, Moment last, int backups, EntryView entry) {
         boolean isSame(EntryView other) {
-            return entry.mtimeMicros() == other.mtimeMicros()
+            // An older agent gives no content id: each backup is then listed by itself.
+            return entry.contentId() != null
+                    && Objects.equals(entry.contentId(), other.contentId())
+                    && entry.mtimeMicros() == other.mtimeMicros()
                     && entry.size() == other.size()
                     && entry.mode() == other.mode()
                     && entry.type().equals(other.type());

@@ -83,6 +83,8 @@ final class Listed {
                         : PathBytes.text(e.getLinkTarget().toByteArray()),
                 LongMath.saturatedAdd(
                         TimeUnit.MICROSECONDS.toNanos(e.getMtimeMicros()),
-                        Math.clamp(e.getMtimeExtraNanos(), 0, 999)));
+                        Math.clamp(e.getMtimeExtraNanos(), 0, 999)),
+                e.getBlockDevice() ? true : null,
+                e.getContentId() == 0 ? null : Long.toHexString(e.getContentId()));
     }
 }

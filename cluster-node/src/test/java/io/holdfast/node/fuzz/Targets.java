@@ -291,7 +291,13 @@ final class Targets {
         byte[] index =
                 HexFormat.of()
                         .parseHex(
-                                "010100" + "00".repeat(32) + "00022f61" + "07" + "00000502010000");
+                                "020100"
+                                        + "00".repeat(32)
+                                        + "00022f61"
+                                        + "0f"
+                                        + "00000502"
+                                        + "00".repeat(8)
+                                        + "010000");
         FindOrder order =
                 FindOrder.newBuilder()
                         .setPattern("*")

@@ -32,7 +32,8 @@ final class Existing {
             TreePath at,
             OpenFolders folders,
             FirstNames names,
-            Owners owners)
+            Owners owners,
+            ContentComparer content)
             throws IOException {
         FileScanner.Stat found = at(folders, at.bytes());
         if (found == null || !stays(how, backup, found)) {
@@ -43,13 +44,19 @@ final class Existing {
                 && names.of(backup.hardlink()) != null) {
             return false; // it looks the same, and may be no link to the first name any more
         }
-        if (backup.hardlink() != 0 && isSameToAll(backup, found, owners)) {
+        boolean linkable = backup.hardlink() != 0 && isSameToAll(backup, found, owners);
+        if ((linkable || how == Overwrite.CHANGED)
+                && !content.isSame(
+                        backup, folders.open(TargetFolders.parent(at.bytes())), at.name())) {
+            return how != Overwrite.CHANGED;
+        }
+        if (linkable) {
             names.before(backup.hardlink(), at);
         }
         return true;
     }
 
-    /** Whether {@code found} stays where a file would be restored to. A folder is in its way: that is told. */
+    /** Whether, by its attributes alone, {@code found} stays where a file would be restored to. A folder is in its way: that is told. */
     static boolean stays(Overwrite how, ManifestEntry backup, FileScanner.Stat found)
             throws IOException {
         if (found.type() == ManifestEntry.Type.DIRECTORY) {

@@ -281,7 +281,7 @@ public final class FilesMethod implements Method {
                                     + (result.errors() == 1 ? " path was" : " paths were")
                                     + " not restored, or not whole; the job's log names each. "
                                     + result.files()
-                                    + " files are restored");
+                                    + " files are restored. No file was replaced by an incomplete one. Remove the cause and restore those paths again, or take them from another backup");
         }
         if (result.warnings() > 0) {
             return outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS)

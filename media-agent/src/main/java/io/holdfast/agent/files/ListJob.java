@@ -1,5 +1,7 @@
 package io.holdfast.agent.files;
 
+import com.google.common.hash.HashFunction;
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.holdfast.agent.piece.JobFailed;
@@ -13,6 +15,7 @@ import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -31,6 +34,9 @@ public final class ListJob {
 
     /** Of folders that are open at once, one in the other. */
     static final long MAX_HELD_BYTES = Runtime.getRuntime().maxMemory() / 4;
+
+    /** Keyed for this process, so that a server cannot test guesses of a file's content. */
+    private static final HashFunction CONTENT_IDS = keyedHash(new SecureRandom());
 
     private final PieceKey key;
     private final JobStorage storage;
@@ -83,7 +89,10 @@ public final class ListJob {
                     String source = piece.header().record().root();
                     name = name.child(TargetFolders.last(TargetFolders.utf8(source)));
                 }
-                entries.accept(entry(name, at));
+                entries.accept(
+                        entry(name, at).toBuilder()
+                                .setContentId(CONTENT_IDS.hashLong(at.contentId()).asLong())
+                                .build());
                 return;
             }
             long closed = 0;
@@ -154,6 +163,7 @@ public final class ListJob {
         return ListEntry.newBuilder()
                 .setPath(bytes(path.bytes()))
                 .setType(type)
+                .setBlockDevice(entry.type() == ManifestEntry.Type.BLOCK_DEVICE)
                 .setMode(entry.attributes().mode())
                 .setUid(entry.attributes().uid())
                 .setGid(entry.attributes().gid())
@@ -166,5 +176,9 @@ public final class ListJob {
 
     private static ByteString bytes(byte[] bytes) {
         return UnsafeByteOperations.unsafeWrap(bytes);
+    }
+
+    private static HashFunction keyedHash(SecureRandom random) {
+        return Hashing.sipHash24(random.nextLong(), random.nextLong());
     }
 }

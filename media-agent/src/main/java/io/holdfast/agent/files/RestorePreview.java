@@ -89,6 +89,7 @@ public final class RestorePreview {
         try (PieceReader piece =
                         PieceReader.open(
                                 storage, key, spec.pieceHeader(), monitor::checkCancelled);
+                ContentComparer content = new ContentComparer(piece.header(), monitor);
                 OpenFolders there = new OpenFolders(target)) {
             Start start = Start.of(piece, spec);
             if (target >= 0) {
@@ -97,11 +98,11 @@ public final class RestorePreview {
             ManifestEntry top = start.top();
             Include include = start.include();
             if (top.type() == ManifestEntry.Type.DIRECTORY) {
-                tree(piece, new Folder(TreePath.TOP, top, target >= 0), include, there);
+                tree(piece, new Folder(TreePath.TOP, top, target >= 0), include, there, content);
             } else {
                 TreePath at = TreePath.TOP.child(RestoreJob.nameOfSingle(piece));
                 if (include.wants(at.bytes())) {
-                    file(at, top, target >= 0 ? there : null);
+                    file(at, top, target >= 0 ? there : null, content);
                 }
             }
             include.tellWhatWasNotFound(monitor);
@@ -126,7 +127,12 @@ public final class RestorePreview {
         }
     }
 
-    private void tree(PieceReader piece, Folder top, Include include, OpenFolders there)
+    private void tree(
+            PieceReader piece,
+            Folder top,
+            Include include,
+            OpenFolders there,
+            ContentComparer content)
             throws IOException {
         Deque<Folder> waiting = new ArrayDeque<>();
         SourcePlaces places = SourcePlaces.of(piece.header().record(), spec);
@@ -152,7 +158,7 @@ public final class RestorePreview {
                         if (wanted && refusal.isPresent()) {
                             monitor.error(at.bytes(), "would be refused: " + refusal.get());
                         } else if (wanted) {
-                            file(at, entry, folder.exists() ? there : null);
+                            file(at, entry, folder.exists() ? there : null, content);
                         }
                     } else if (wanted || include.leadsTo(at.bytes())) {
                         if (at.depth() > RestoreJob.MAX_DEPTH
@@ -196,13 +202,15 @@ public final class RestorePreview {
     }
 
     /** @param there null where its folder is not */
-    private void file(TreePath at, ManifestEntry entry, @Nullable OpenFolders there)
+    private void file(
+            TreePath at, ManifestEntry entry, @Nullable OpenFolders there, ContentComparer content)
             throws IOException {
         if (entry.type() == ManifestEntry.Type.SOCKET) {
             return;
         }
         if (there != null
-                && Existing.stays(spec.overwrite(), entry, at, there, firstNames, owners)) {
+                && Existing.stays(
+                        spec.overwrite(), entry, at, there, firstNames, owners, content)) {
             kept++;
             monitor.countUnchanged();
             return;

@@ -28,6 +28,7 @@ final class TreeWriter {
     private final RestoreJob.Spec spec;
     private final JobMonitor monitor;
     private final Owners owners;
+    private final ContentComparer content;
     private final AttributeWriter attributes;
     private final FlagWriter flags;
     private final WriteQueue queue;
@@ -109,6 +110,7 @@ final class TreeWriter {
                                 || !spec.from().isEmpty()
                                 || (include.isBounded() && spec.overwrite() != Overwrite.REFUSE));
         this.include = include;
+        this.content = new ContentComparer(piece.header(), monitor);
         this.piece = piece;
         this.target = target;
         this.folders = new TargetFolders(target, state::temporaryName);
@@ -121,7 +123,8 @@ final class TreeWriter {
      */
     Privileged run(ManifestEntry top) throws IOException {
         queue.startWorkers();
-        try (folders) {
+        try (folders;
+                content) {
             try {
                 if (top.type() == ManifestEntry.Type.DIRECTORY) {
                     FileScanner.Stat found = Posix.fstat(target, HERE);
@@ -322,7 +325,8 @@ final class TreeWriter {
         state.unsynced().add(at, entry);
         try {
             if (spec.overwrite() != Overwrite.REFUSE
-                    && Existing.stays(spec.overwrite(), entry, at, folders, firstNames, owners)) {
+                    && Existing.stays(
+                            spec.overwrite(), entry, at, folders, firstNames, owners, content)) {
                 monitor.countUnchanged();
                 return;
             }

@@ -17,9 +17,9 @@ import java.util.Map;
  * The plain bytes of the index; on disk they are a {@link SealedStream}. Numbers are protobuf's varints.
  *
  * <pre>
- * index    1 || number of pieces || (slot || id of the PIECE frame) ... || row ...
+ * index    2 || number of pieces || (slot || id of the PIECE frame) ... || row ...
  * row      bytes shared with the path before || length || rest of the path || length || version ...
- * version  type || mode || size || mtime || a folder's node id || (end || first of a run of slots) ... || 0
+ * version  type || mode || size || mtime || content id (8 bytes) || a folder's node id || (end || first of a run of slots) ... || 0
  * </pre>
  *
  * Paths are absolute, the root's is empty; they stand in the order of {@link #compare}. A piece keeps its slot while it lives.
@@ -31,9 +31,10 @@ final class IndexFile {
     static final int MAX_PATH_BYTES = 2 * MAX_FOLDER_BYTES;
 
     /** Room for another version in each piece. */
-    private static final int MAX_VERSIONS_BYTES = 80 * Tickets.MAX_PIECES;
+    private static final int MAX_VERSIONS_BYTES = 88 * Tickets.MAX_PIECES;
 
-    private static final int FORMAT = 1;
+    /** An index of another format is discarded and built again from the backups. */
+    private static final int FORMAT = 2;
 
     private IndexFile() {}
 

@@ -14,9 +14,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a path was in some pieces. Files are the same version when time, size and rights are; folders, when all that is in them
+ * What a path was in some pieces. Files are the same version when content, time and rights are; folders, when all that is in them
  * is the same, too.
  *
+ * @param content {@link ManifestEntry#contentId}; 0 for a folder
  * @param node of a folder; null for others
  * @param slots the pieces that have it, by their slots in the {@link IndexFile}; changed while pieces are merged in
  */
@@ -25,6 +26,7 @@ record Version(
         int mode,
         long size,
         long mtimeMicros,
+        long content,
         @Nullable ChunkId node,
         BitSet slots) {
     /** A type is written as its place here. */
@@ -45,6 +47,7 @@ record Version(
                 entry.attributes().mode(),
                 entry.size(),
                 entry.attributes().modified().micros(),
+                entry.subtree().isPresent() ? 0 : entry.contentId(),
                 entry.subtree().map(Reference::id).orElse(null),
                 new BitSet());
     }
@@ -52,6 +55,7 @@ record Version(
     boolean isSame(Version other) {
         return mtimeMicros == other.mtimeMicros
                 && size == other.size
+                && content == other.content
                 && mode == other.mode
                 && type == other.type
                 && Objects.equals(node, other.node);
@@ -62,6 +66,7 @@ record Version(
         out.writeUInt32NoTag(mode);
         out.writeUInt64NoTag(size);
         out.writeSInt64NoTag(mtimeMicros);
+        out.writeFixed64NoTag(content);
         if (node != null) {
             out.writeRawBytes(node.bytes());
         }
@@ -87,6 +92,7 @@ record Version(
                             in.readUInt32(),
                             in.readUInt64(),
                             in.readSInt64(),
+                            in.readFixed64(),
                             type == ManifestEntry.Type.DIRECTORY
                                     ? ChunkId.of(in.readRawBytes(ChunkId.BYTES))
                                     : null,

@@ -97,7 +97,7 @@ class OverwriteTest {
 
     @Test
     void changedOnesAreReplaced() throws Exception {
-        assertThat(restore(Overwrite.CHANGED)).isEqualTo("newer older gone");
+        assertThat(restore(Overwrite.CHANGED)).isEqualTo("newer older same gone");
     }
 
     @Test

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param size bytes
  * @param linkTarget of a symbolic link
  * @param mtimeNanos modification time, nanoseconds since 1970; the nearest 64-bit value outside the years 1678 to 2261
+ * @param blockDevice true for a {@code device} that is a block device; otherwise absent
+ * @param contentId of a file that is listed alone: equal only for equal content. It changes when the agent restarts, and agents
+ *     of 0.2 give none
  */
 public record EntryView(
         String path,
@@ -26,12 +29,28 @@ public record EntryView(
         long mtimeMicros,
         long size,
         @Nullable String linkTarget,
-        long mtimeNanos) {
+        long mtimeNanos,
+        @Nullable Boolean blockDevice,
+        @Nullable String contentId) {
     /** A node of 0.2 sends no nanoseconds: they are then those of the microseconds. */
     public EntryView {
         if (mtimeNanos == 0) {
             mtimeNanos = TimeUnit.MICROSECONDS.toNanos(mtimeMicros);
         }
+    }
+
+    /** An entry that is no block device and has no content id. */
+    public EntryView(
+            String path,
+            String type,
+            int mode,
+            int uid,
+            int gid,
+            long mtimeMicros,
+            long size,
+            @Nullable String linkTarget,
+            long mtimeNanos) {
+        this(path, type, mode, uid, gid, mtimeMicros, size, linkTarget, mtimeNanos, null, null);
     }
 
     /** An entry whose time is known to the microsecond. */

@@ -70,6 +70,9 @@ public record BrowseStep(
 
     /** Whether this backup is known to have that version. One that went and came back has others between its backups. */
     public boolean has(FoundView.Version version) {
+        if (version.piece().equals(piece.piece())) {
+            return true;
+        }
         if (isFile()) {
             return versions().stream()
                     .filter(this::spans)
@@ -80,8 +83,7 @@ public record BrowseStep(
                     .toList()
                     .equals(List.of(version));
         }
-        return version.piece().equals(piece.piece())
-                || versions().stream().filter(this::spans).toList().equals(List.of(version));
+        return versions().stream().filter(this::spans).toList().equals(List.of(version));
     }
 
     private boolean spans(FoundView.Version version) {
