@@ -204,6 +204,13 @@ public final class KeySlot {
     public static byte[] openWithPassphrase(
             byte[] slot, char[] passphrase, Content content, byte[] subject)
             throws WrongPassphrase {
+        return PassphraseSpellings.open(
+                passphrase, spelling -> openWithSpelling(slot, spelling, content, subject));
+    }
+
+    private static byte[] openWithSpelling(
+            byte[] slot, char[] passphrase, Content content, byte[] subject)
+            throws WrongPassphrase {
         ByteBuffer in = checkHead(slot, PASSPHRASE, PASSPHRASE_HEAD_BYTES, content, subject);
         byte[] salt = new byte[SALT_BYTES];
         in.get(salt);
@@ -271,7 +278,7 @@ public final class KeySlot {
     }
 
     private static SecretKey passphraseKey(char[] passphrase, byte[] salt, Argon2id.Cost cost) {
-        byte[] derived = Argon2id.derive(passphrase, salt, cost, 32);
+        byte[] derived = PassphraseSpellings.deriveKey(passphrase, salt, cost, 32);
         try {
             return new SecretKeySpec(derived, "AES");
         } finally {

@@ -7,6 +7,8 @@ import io.holdfast.node.init.Pass;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.text.TextFiles;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -178,6 +180,14 @@ final class InitCommand implements Callable<Integer> {
                                                 .findFirst()
                                         : Optional.empty());
         char[] passphrase = Passphrases.read(passphraseFile, true);
+        if (passphraseFile != null
+                && TextFiles.encodingWarning("", Files.readAllBytes(passphraseFile)).isPresent()) {
+            spec.commandLine()
+                    .getErr()
+                    .println(
+                            passphraseFile
+                                    + " is not UTF-8 and was read as Windows-1252 (Western European). Keep this file until 'holdfast key check' has accepted the typed passphrase.");
+        }
         ClusterInit init = new ClusterInit(InstantSource.system(), new SecureRandom());
         Pass first = init.inviteFirstUser();
         Mbr mbr;

@@ -1,13 +1,19 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.agent.FileAccess;
+import io.holdfast.chunk.PassphraseSpellings;
+import io.holdfast.standard.Letters;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.text.Normalizer;
 import java.util.Arrays;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Passphrases come from a file or a prompt, never from a command line (DECISIONS 15). */
@@ -17,20 +23,54 @@ final class Passphrases {
 
     private Passphrases() {}
 
-    /** The first line of the file, or what is typed; the caller wipes it. */
-    static char[] read(@Nullable Path file, boolean twice) throws IOException {
-        char[] passphrase = file == null ? prompt(twice) : first(file);
-        if (passphrase.length < MIN_CHARS) {
-            Arrays.fill(passphrase, '\0');
+    /**
+     * The first line of the file, or what is typed, with its {@link PassphraseSpellings}. The caller wipes it.
+     *
+     * @param isNew whether it is to seal a new cluster
+     */
+    static char[] read(@Nullable Path file, boolean isNew) throws IOException {
+        byte[] bytes =
+                file == null
+                        ? new String(prompt(isNew)).getBytes(StandardCharsets.UTF_8)
+                        : contents(file);
+        String line = TextFiles.firstLine(bytes);
+        String asBefore = firstLineAsUtf8(bytes);
+        Arrays.fill(bytes, (byte) 0);
+        if (line.length() < MIN_CHARS && (isNew || asBefore.length() < MIN_CHARS)) {
             throw new Problem(
                     ExitCode.USAGE,
                     "The passphrase has fewer than " + MIN_CHARS + " characters.",
                     "Choose a longer one: it opens every backup.");
         }
-        return passphrase;
+        String visible = Letters.normal(line, Normalizer.Form.NFC).stripTrailing();
+        return Stream.concat(
+                        Stream.of(visible.length() < MIN_CHARS ? line : visible, line, asBefore),
+                        savedByNotepad(line))
+                .distinct()
+                .collect(Collectors.joining("\n"))
+                .toCharArray();
     }
 
-    private static char[] first(Path file) throws IOException {
+    /** What release 0.2 made of these words in each of Notepad's usual encodings, so that the words alone open such a cluster. */
+    private static Stream<String> savedByNotepad(String words) {
+        return Stream.of(
+                        ("\uFEFF" + words).getBytes(StandardCharsets.UTF_8),
+                        ("\uFEFF" + words).getBytes(StandardCharsets.UTF_16LE),
+                        words.getBytes(Charset.forName("windows-1252")))
+                .map(Passphrases::firstLineAsUtf8);
+    }
+
+    /** How release 0.2 read a passphrase file. */
+    private static String firstLineAsUtf8(byte[] bytes) {
+        return StandardCharsets.UTF_8
+                .decode(ByteBuffer.wrap(bytes))
+                .toString()
+                .lines()
+                .findFirst()
+                .orElse("");
+    }
+
+    private static byte[] contents(Path file) throws IOException {
         FileAccess.requireReadable(file);
         if (!Files.isRegularFile(file)) {
             throw new Problem(
@@ -45,19 +85,7 @@ final class Passphrases {
                     "Passphrase file " + file + " is larger than " + MAX_BYTES + " bytes.",
                     "Only its first line counts.");
         }
-        byte[] bytes = Files.readAllBytes(file);
-        CharBuffer text = StandardCharsets.UTF_8.decode(ByteBuffer.wrap(bytes));
-        Arrays.fill(bytes, (byte) 0);
-        int end = 0;
-        while (end < text.length() && text.charAt(end) != '\n' && text.charAt(end) != '\r') {
-            end++;
-        }
-        char[] line = new char[end];
-        text.get(line);
-        if (text.hasArray()) {
-            Arrays.fill(text.array(), '\0');
-        }
-        return line;
+        return Files.readAllBytes(file);
     }
 
     private static char[] prompt(boolean twice) {

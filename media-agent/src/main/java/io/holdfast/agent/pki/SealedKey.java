@@ -1,6 +1,7 @@
 package io.holdfast.agent.pki;
 
 import io.holdfast.chunk.Argon2id;
+import io.holdfast.chunk.PassphraseSpellings;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.standard.FormatException;
 import java.io.IOException;
@@ -79,6 +80,11 @@ final class SealedKey {
      * @throws IOException when there is no such file, or it is none of these
      */
     static PrivateKey read(Path file, char[] passphrase) throws IOException, WrongPassphrase {
+        return PassphraseSpellings.open(passphrase, spelling -> open(file, spelling));
+    }
+
+    private static PrivateKey open(Path file, char[] passphrase)
+            throws IOException, WrongPassphrase {
         byte[] all = Pem.readBlock(file, LABEL);
         if (all.length <= HEAD_BYTES || ByteBuffer.wrap(all).getInt() != MAGIC) {
             throw new IOException("Key file " + file + " is damaged: it does not begin with HFSK");
@@ -108,7 +114,7 @@ final class SealedKey {
         byte[] salt = new byte[SALT_BYTES];
         in.get(salt);
         Argon2id.Cost cost = new Argon2id.Cost(in.getInt(), in.getInt(), in.getInt());
-        byte[] derived = Argon2id.derive(passphrase, salt, cost, 32);
+        byte[] derived = PassphraseSpellings.deriveKey(passphrase, salt, cost, 32);
         try {
             Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
             cipher.init(
