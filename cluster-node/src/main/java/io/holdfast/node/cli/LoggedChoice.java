@@ -33,8 +33,7 @@ final class LoggedChoice {
                                                 + text
                                                 + " is none.",
                                         "Name one, as db1:mariadb://shop, or choose a backup with --at."));
-        if (newest.piece().piece().toString().startsWith(text.split(":", 2)[0])
-                && !text.startsWith(newest.piece().clientName() + ":")) {
+        if (!newest.isNamedByClient(text)) {
             return newest;
         }
         long micros = ChronoUnit.MICROS.between(Instant.EPOCH, moment);

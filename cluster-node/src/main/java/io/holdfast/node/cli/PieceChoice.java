@@ -1,9 +1,12 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Letters;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Source;
 import java.time.Instant;
@@ -13,6 +16,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +31,10 @@ import org.jspecify.annotations.Nullable;
 record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver) {
     /** What a command's help says of it. */
     static final String HELP =
-            "An id as pieces shows it, its beginning, ID:/PATH, or CLIENT:/PATH for the newest backup of"
+            "The id of a backup or of its job, its beginning, ID:/PATH, or CLIENT:/PATH for the newest backup of"
                     + " that. A database stands for a path: CLIENT:postgres://orders.";
 
+    private static final Pattern ID_PREFIX = Pattern.compile("(?i)[0-9a-f][0-9a-f-]{3,}");
     private static final int MOST_COUNTED = 5_000;
     private static final Set<String> GONE = Set.of("EXPIRED", "LOST");
 
@@ -60,7 +66,7 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
                     colon < 0 ? "" : text.substring(colon + 1),
                     at);
         }
-        if (colon >= 0 && uuid(name).isPresent()) {
+        if (colon >= 0 && ID_PREFIX.matcher(name).matches()) {
             return find(cluster, name, at).at(text.substring(colon + 1));
         }
         if (colon >= 0) {
@@ -69,17 +75,70 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
                     "There is no client " + name + ".",
                     "See the clients with: holdfast client list.");
         }
+        PieceView piece = id.isPresent() ? withId(cluster, id.get()) : beginningWith(cluster, text);
         if (at != null) {
             throw new Problem(
                     ExitCode.USAGE,
                     "--at chooses among the backups of a client, and " + text + " is one of them.",
                     "Leave it out, or name CLIENT:/PATH.");
         }
-        return new PieceChoice(
-                id.isPresent()
-                        ? cluster.read(api -> api.piece(id.get()))
-                        : beginningWith(cluster, text),
-                "");
+        return new PieceChoice(piece, "");
+    }
+
+    /** The backup with this id, or else the backup of the job with this id. */
+    private static PieceView withId(ClusterClient cluster, UUID id) {
+        try {
+            return cluster.read(api -> api.piece(id));
+        } catch (ApiException e) {
+            if (e.kind() != ApiException.Kind.NOT_FOUND) {
+                throw e;
+            }
+            return ofJob(
+                    cluster, ifFound(() -> cluster.read(api -> api.job(id))).orElseThrow(() -> e));
+        }
+    }
+
+    private static PieceView ofJob(ClusterClient cluster, JobView job) {
+        return Optional.ofNullable(job.piece())
+                .flatMap(id -> ifFound(() -> cluster.read(api -> api.piece(id))))
+                .orElseThrow(() ->
+                        new Problem(
+                                ExitCode.FAILED,
+                                "Job "
+                                        + job.id()
+                                        + " is "
+                                        + job.state()
+                                        + ", and no backup of it is listed.",
+                                "See: holdfast pieces --client " + job.clientName() + "."));
+    }
+
+    private static Optional<PieceView> ofJobBeginningWith(ClusterClient cluster, String prefix) {
+        List<UUID> jobs =
+                ShortId.jobs(cluster).filter(id -> id.toString().startsWith(prefix)).toList();
+        if (jobs.isEmpty()) {
+            return Optional.empty();
+        }
+        UUID id = new ShortId(prefix).among("job", "holdfast jobs", jobs::stream);
+        return Optional.of(ofJob(cluster, cluster.read(api -> api.job(id))));
+    }
+
+    private static <T> Optional<T> ifFound(Supplier<T> lookup) {
+        try {
+            return Optional.of(lookup.get());
+        } catch (ApiException e) {
+            if (e.kind() != ApiException.Kind.NOT_FOUND) {
+                throw e;
+            }
+            return Optional.empty();
+        }
+    }
+
+    /** Whether {@code text}, from which this was found, names the client and not one particular backup. */
+    boolean isNamedByClient(String text) {
+        String name = text.split(":", 2)[0];
+        return name.equals(piece.clientName())
+                || name.equals(piece.client().toString())
+                || !ID_PREFIX.matcher(name).matches();
     }
 
     /** A path of this piece, named as it was on the client. */
@@ -103,10 +162,12 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
     }
 
     private static PieceView beginningWith(ClusterClient cluster, String text) {
+        String prefix = Letters.lower(text);
+        boolean isId = ID_PREFIX.matcher(prefix).matches();
         List<PieceView> found =
-                text.matches("[0-9a-f][0-9a-f-]{3,}")
+                isId
                         ? PiecePages.all(cluster)
-                                .filter(p -> p.piece().toString().startsWith(text))
+                                .filter(p -> p.piece().toString().startsWith(prefix))
                                 .limit(MOST_COUNTED)
                                 .toList()
                         : List.of();
@@ -127,6 +188,7 @@ record PieceChoice(PieceView piece, String path, Optional<PieceView> passedOver)
         }
         return found.stream()
                 .findFirst()
+                .or(() -> isId ? ofJobBeginningWith(cluster, prefix) : Optional.empty())
                 .orElseThrow(() ->
                         new Problem(
                                 ExitCode.FAILED,

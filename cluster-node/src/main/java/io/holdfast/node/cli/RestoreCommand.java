@@ -182,7 +182,7 @@ final class RestoreCommand extends ApiCommand {
                                         + ", piece "
                                         + newer.piece()
                                         + ", is passed over: it is incomplete. To restore from it, name its id."));
-        if (at == null && until == null && !piece.toString().startsWith(what)) {
+        if (at == null && until == null && choice.isNamedByClient(what)) {
             noteStranded(cluster, choice.piece(), output);
         }
         String grant = PieceGrant.make(cluster, piece, client, passphraseFile, output);

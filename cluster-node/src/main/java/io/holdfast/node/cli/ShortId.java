@@ -37,14 +37,13 @@ record ShortId(String text) {
     }
 
     UUID job(ClusterClient cluster) {
-        return among(
-                "job",
-                "holdfast jobs",
-                () ->
-                        cluster
-                                .read(api -> api.jobs(new Requests.JobFilter(null, null, MOST)))
-                                .stream()
-                                .map(JobView::id));
+        return among("job", "holdfast jobs", () -> jobs(cluster));
+    }
+
+    /** The ids of the newest jobs. */
+    static Stream<UUID> jobs(ClusterClient cluster) {
+        return cluster.read(api -> api.jobs(new Requests.JobFilter(null, null, MOST))).stream()
+                .map(JobView::id);
     }
 
     /**

@@ -1757,4 +1757,16 @@ class CommandTest {
         assertThat(asked("pieces").code()).isEqualTo(ExitCode.INCOMPLETE);
         assertThat(DR.asked).noneMatch(a -> a.startsWith("pieces"));
     }
+
+    @Test
+    void aBackupIsAlsoNamedByItsJobOrByAShortIdWithAPath() throws IOException {
+        String job = FakeNodeApi.JOB.toString();
+        for (String id :
+                List.of(job, job.substring(0, 35), FakeNodeApi.PIECE.toString().substring(0, 8))) {
+            assertThat(asked("restore", id, "--target", "/t").code()).as(id).isZero();
+            Result part = asked("restore", id + ":/home/docs/a", "--target", "/t");
+            assertThat(part.code()).as(part.err()).isZero();
+            assertThat(part.err()).contains("piece " + FakeNodeApi.PIECE);
+        }
+    }
 }

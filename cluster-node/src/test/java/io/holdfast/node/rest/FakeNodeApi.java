@@ -512,6 +512,10 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
 
     @Override
     public PieceView piece(UUID id) {
+        if (id.equals(JOB)) {
+            throw new ApiException(
+                    ApiException.Kind.NOT_FOUND, "No catalog knows a data piece " + id, "");
+        }
         return answer("piece " + id, onePiece());
     }
 
