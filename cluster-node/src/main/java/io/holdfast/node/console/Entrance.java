@@ -56,6 +56,18 @@ final class Entrance {
         if (visit.isForged()) {
             return Optional.of(visit.refuseForged());
         }
+        if (visit.isForApi() && !visit.isOpen()) {
+            return Optional.of(
+                    visit.problem(
+                            HttpStatus.NOT_FOUND,
+                            "Not found",
+                            "The API has no call "
+                                    + request.getMethodName()
+                                    + " "
+                                    + request.getPath()
+                                    + ".",
+                            "The API is described at /api/v1/openapi.yml."));
+        }
         if (person.isPresent()) {
             visit.welcome(visit.name());
             return allowance.take(visit.name(), request.getContentLength())

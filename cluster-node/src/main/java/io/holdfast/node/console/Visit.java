@@ -4,10 +4,14 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.client.ApiJson;
 import io.holdfast.standard.Rights;
 import io.micronaut.http.HttpRequest;
+import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
+import io.micronaut.http.MediaType;
 import io.micronaut.http.MutableHttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -160,7 +164,24 @@ public final class Visit extends Exchange {
 
     @Override
     public MutableHttpResponse<?> problem(HttpStatus code, String title, String what, String next) {
+        if (isForApi()) {
+            ApiException.Kind kind =
+                    code == HttpStatus.NOT_FOUND
+                            ? ApiException.Kind.NOT_FOUND
+                            : code.getCode() < 500
+                                    ? ApiException.Kind.USAGE
+                                    : ApiException.Kind.FAILED;
+            String error = ApiJson.print(new ApiException(kind, what, next).view());
+            return HttpResponse.status(code)
+                    .body(error.getBytes(StandardCharsets.UTF_8))
+                    .contentType(MediaType.APPLICATION_JSON);
+        }
         return page("kit/problem", new Problems.Shown(title, what, next, hasFrame())).status(code);
+    }
+
+    /** Whether a script asks, which needs errors as JSON and cannot use the sign-in page. */
+    boolean isForApi() {
+        return (request().getPath() + "/").startsWith("/api/");
     }
 
     private boolean hasFrame() {

@@ -12,6 +12,7 @@ import io.micronaut.http.annotation.QueryValue;
 import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -63,12 +64,16 @@ class PiecesController {
     List<EntryView> entries(
             HttpRequest<?> request,
             String id,
-            @QueryValue(defaultValue = "") String path,
+            @QueryValue(defaultValue = "") @Nullable String path,
             @QueryValue(defaultValue = "false") boolean recursive,
             @QueryValue @Nullable String via,
             @QueryValue @Nullable String grant) {
         UUID piece = Calls.uuid("data piece", id);
         return Calls.as(
-                request, () -> api.ls(new Requests.Listing(piece, path, recursive, via, grant)));
+                request,
+                () ->
+                        api.ls(
+                                new Requests.Listing(
+                                        piece, Objects.toString(path, ""), recursive, via, grant)));
     }
 }

@@ -17,14 +17,11 @@ import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 import io.swagger.v3.oas.annotations.Hidden;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 
 /** The cluster, this node, an identifier, and the description of the API. */
 @Controller
 @ExecuteOn(TaskExecutors.BLOCKING)
 class StatusController {
-    private static final String OPENAPI = "META-INF/swagger/holdfast-v1.yml";
 
     private final NodeApi api;
 
@@ -76,11 +73,6 @@ class StatusController {
     @Produces(MediaType.APPLICATION_YAML)
     @Hidden
     String openapi() throws IOException {
-        try (InputStream in = getClass().getClassLoader().getResourceAsStream(OPENAPI)) {
-            if (in == null) {
-                throw new IOException("this build has no " + OPENAPI);
-            }
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
+        return OpenApiDocument.yaml();
     }
 }

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.yaml.snakeyaml.Yaml;
 
 /** The REST server and its client over real mutual TLS on loopback. */
 @Tag("slow")
@@ -436,5 +437,24 @@ class RestTest {
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("127.0.0.1:" + server.port())
                 .hasMessageContaining("listen.rest");
+    }
+
+    @Test
+    void theDescriptionRequiresOnlyWhatARequestNeeds() throws Exception {
+        JsonNode document =
+                new ObjectMapper()
+                        .valueToTree(new Yaml().load(raw("GET", "/api/v1/openapi.yml", "").body()));
+        JsonNode schemas = document.at("/components/schemas");
+        assertThat(schemas.at("/Requests.Restore/required"))
+                .extracting(JsonNode::asText)
+                .containsExactly("piece", "targetClient", "targetPath");
+        assertThat(schemas.at("/Requests.Switchover/required"))
+                .extracting(JsonNode::asText)
+                .containsExactly("to");
+        assertThat(schemas.get("Requests.Failover").has("required")).isFalse();
+        assertThat(document.path("paths").path("/api/v1/pieces/{id}/entries").at("/get/parameters"))
+                .filteredOn(p -> p.path("required").asBoolean())
+                .extracting(p -> p.path("name").asText())
+                .containsExactly("id");
     }
 }

@@ -209,6 +209,19 @@ class PeopleTest {
         await(() -> api(root, "GET", "status", "").statusCode() == 200);
         assertThat(api(viewer, "GET", "status", "").body()).contains("\"acme\"");
         assertThat(api(viewer, "POST", "gc", "").statusCode()).isEqualTo(403);
+        for (HttpResponse<String> unknown :
+                List.of(
+                        api(root, "GET", "nothing", ""),
+                        api(root, "GET", "no/such.thing", ""),
+                        api(root, "PATCH", "status", ""),
+                        new Browser().get(DR + "/api/v2/status"),
+                        admin.get(DR + "/api"))) {
+            assertThat(unknown.statusCode()).as(unknown.toString()).isEqualTo(404);
+            assertThat(unknown.body())
+                    .as(unknown.toString())
+                    .startsWith("{")
+                    .contains("openapi.yml");
+        }
         assertThat(api(viewer, "GET", "accounts", "").statusCode()).isEqualTo(403);
         assertThat(api(root, "GET", "resources?type=account", "").body())
                 .contains("token.root")
