@@ -51,6 +51,7 @@
     <mariadb.client.version>3.5.11</mariadb.client.version>
     <prometheus.version>1.3.10</prometheus.version>
     <angus.version>2.0.5</angus.version>
+    <fastcsv.version>4.1.0</fastcsv.version>
     <subethasmtp.version>7.2.0</subethasmtp.version>
     <jimfs.version>1.3.1</jimfs.version>
     <!-- The platform's 4.15.2 did not resolve. -->
@@ -142,6 +143,7 @@
       <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-model</artifactId><version>${prometheus.version}</version></dependency>
       <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-exposition-textformats</artifactId><version>${prometheus.version}</version></dependency>
       <dependency><groupId>org.eclipse.angus</groupId><artifactId>angus-mail</artifactId><version>${angus.version}</version></dependency>
+      <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId><version>${fastcsv.version}</version></dependency>
       <dependency><groupId>com.github.davidmoten</groupId><artifactId>subethasmtp</artifactId><version>${subethasmtp.version}</version></dependency>
       <dependency><groupId>com.google.jimfs</groupId><artifactId>jimfs</artifactId><version>${jimfs.version}</version></dependency>
       <dependency><groupId>io.micronaut.security</groupId><artifactId>micronaut-security</artifactId><version>${security.version}</version></dependency>

@@ -4,9 +4,8 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -87,7 +86,7 @@ public record AgentConfig(
             if (Files.size(file) > MAX_BYTES) {
                 throw new Invalid(List.of(file + ": longer than " + MAX_BYTES + " bytes"));
             }
-            String text = Files.readString(file, StandardCharsets.UTF_8);
+            String text = TextFiles.decode(Files.readAllBytes(file));
             Path folder = file.toAbsolutePath().getParent();
             return parse(text, folder == null ? Path.of("/") : folder, file.toString());
         } catch (NoSuchFileException e) {
@@ -95,8 +94,7 @@ public record AgentConfig(
                     List.of(file + ": no such file; write one, or name another with --config"));
         } catch (AccessDeniedException e) {
             throw new Invalid(List.of(FileAccess.explain(e)));
-        } catch (CharacterCodingException e) {
-            throw new Invalid(List.of(file + ": not UTF-8"));
+
         } catch (IOException e) {
             throw new Invalid(List.of(file + ": cannot be read (" + e.getMessage() + ")"));
         }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.holdfast.standard.Endpoint;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -125,6 +126,14 @@ class AgentConfigTest {
             } catch (AgentConfig.Invalid e) {
                 assertThat(e.problems()).isNotEmpty().allMatch(p -> p.length() > 10);
             }
+        }
+    }
+
+    @Test
+    void readsAFileWithAByteOrderMark() throws Exception {
+        for (Charset charset : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE)) {
+            Path file = Files.writeString(dir.resolve("agent.json"), "\uFEFF" + WHOLE, charset);
+            assertThat(AgentConfig.load(file)).isEqualTo(AgentConfig.parse(WHOLE, dir, "x"));
         }
     }
 }

@@ -17,9 +17,9 @@ import io.holdfast.node.init.Account;
 import io.holdfast.node.init.ClusterInit;
 import io.holdfast.node.init.Wallet;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -316,10 +316,7 @@ final class Accounts {
                     "Write one whose first line is the secret.");
         }
         try (InputStream in = Files.newInputStream(file)) {
-            return new String(in.readNBytes(4096), StandardCharsets.UTF_8)
-                    .lines()
-                    .findFirst()
-                    .orElse("");
+            return TextFiles.firstLine(in.readNBytes(4096));
         }
     }
 

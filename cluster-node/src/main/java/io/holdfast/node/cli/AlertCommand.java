@@ -11,9 +11,9 @@ import io.holdfast.node.recordfile.Kind;
 import io.holdfast.node.recordfile.RecordPlan;
 import io.holdfast.standard.AlertResource;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.PublicKey;
@@ -209,8 +209,7 @@ final class AlertCommand {
                         "Write the " + what + " into one.");
             }
             try (InputStream in = Files.newInputStream(file)) {
-                return new String(
-                                in.readNBytes(2 * KeySlot.MAX_SECRET_BYTES), StandardCharsets.UTF_8)
+                return TextFiles.decode(in.readNBytes(8 * KeySlot.MAX_SECRET_BYTES))
                         .replaceFirst("[\r\n]+$", "");
             }
         }

@@ -11,10 +11,10 @@ import io.holdfast.node.recordfile.RecordFile;
 import io.holdfast.node.recordfile.RecordPlan;
 import io.holdfast.node.recordfile.RecordPlan.Change;
 import io.holdfast.node.recordfile.RecordPlan.Verb;
-import io.holdfast.node.recordfile.TextFile;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,19 +89,14 @@ final class ApplyCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, Output output) throws Exception {
         String name = file.toString().equals("-") ? "standard input" : file.toString();
-        String text =
-                TextFile.decode(
-                        name,
-                        file.toString().equals("-")
-                                ? System.in.readAllBytes()
-                                : Files.readAllBytes(file));
+        byte[] bytes =
+                file.toString().equals("-") ? System.in.readAllBytes() : Files.readAllBytes(file);
+        TextFiles.encodingWarning(name, bytes).ifPresent(output::note);
+        RecordFile parsed = RecordFile.parse(name, TextFiles.decode(bytes));
+        parsed.warnings(name).forEach(output::note);
         RecordPlan plan =
                 RecordPlan.of(
-                        name,
-                        RecordFile.parse(name, text),
-                        cluster.read(api -> api.resources(null)),
-                        prune,
-                        Jobs::newId);
+                        name, parsed, cluster.read(api -> api.resources(null)), prune, Jobs::newId);
         if (plan.isEmpty()) {
             output.result(
                     new Shown(List.of(), plan.others(), none()),

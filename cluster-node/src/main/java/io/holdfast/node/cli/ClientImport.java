@@ -15,11 +15,11 @@ import io.holdfast.node.recordfile.HostsFile;
 import io.holdfast.node.recordfile.Kind;
 import io.holdfast.node.recordfile.RecordFile;
 import io.holdfast.node.recordfile.RecordPlan;
-import io.holdfast.node.recordfile.TextFile;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -87,7 +87,8 @@ final class ClientImport {
     }
 
     int run(Path file) throws IOException, ConfigException {
-        List<RecordFile.Entry> rows = HostsFile.parse(file.toString(), read(file));
+        List<RecordFile.Entry> rows = HostsFile.parse(file.toString(), read(file), output::note);
+        new RecordFile(rows).warnings(file.toString()).forEach(output::note);
         List<ResourceView> record = cluster.read(api -> api.resources(null));
         List<ResourceView> clients = fresh(file, rows, record);
         if (clients.isEmpty()) {
@@ -154,10 +155,12 @@ final class ClientImport {
         return Counts.of(added, "client") + (added == 1 ? " is added" : " are added");
     }
 
-    private static String read(Path file) throws IOException, ConfigException {
+    private String read(Path file) throws IOException {
         try (InputStream in =
                 file.toString().equals("-") ? System.in : Files.newInputStream(file)) {
-            return TextFile.decode(file.toString(), in.readNBytes(4 * HostsFile.MOST_CHARS + 4));
+            byte[] bytes = in.readNBytes(4 * HostsFile.MOST_CHARS + 8);
+            TextFiles.encodingWarning(file.toString(), bytes).ifPresent(output::note);
+            return TextFiles.decode(bytes);
         }
     }
 

@@ -14,6 +14,7 @@ import io.holdfast.standard.Identifier;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -181,13 +182,13 @@ final class IdentifierCommand {
                         "There is no file of rows " + file + ".",
                         "Each line: LOCAL[:port] REMOTE[:port].");
             }
-            if (Files.readString(file).stripLeading().startsWith("{")) {
+            if (TextFiles.decode(Files.readAllBytes(file)).stripLeading().startsWith("{")) {
                 List<Resource> resources = SeedFile.read(file);
                 return ResolveTable.of(resources);
             }
             List<ReplicationResource> parsed = new ArrayList<>();
             int number = 0;
-            for (String line : Files.readAllLines(file)) {
+            for (String line : TextFiles.decode(Files.readAllBytes(file)).lines().toList()) {
                 number++;
                 String row = line.strip();
                 if (row.isEmpty() || row.startsWith("#")) {

@@ -10,6 +10,7 @@ import io.holdfast.node.init.ClusterFiles;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,7 +50,7 @@ record Rescue(NodeConfig node, Path home, CertificateAuthority members) {
     ClusterClient client(Consumer<String> notes) throws IOException, CertificateException {
         Mbr mbr =
                 MbrFormat.parse(
-                        Files.readString(node.mbr()),
+                        TextFiles.decode(Files.readAllBytes(node.mbr())),
                         ClusterFiles.readPublicKey(node.identity().resolve("cluster-pub.pem")));
         String name = "passphrase@" + node.node();
         List<OperatorContext.Node> nodes = OperatorContext.nodesOf(mbr);

@@ -13,6 +13,7 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.text.TextFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -90,7 +91,7 @@ final class VendorCommands {
                                     : String.valueOf(path.getFileName()).replaceFirst("\\..*", ""));
             List<PublicKey> keys;
             try (InputStream in = Files.newInputStream(path)) {
-                keys = publicKeys(path, new String(in.readNBytes(MAX_BYTES), UTF_8));
+                keys = publicKeys(path, TextFiles.decode(in.readNBytes(MAX_BYTES)));
             }
             MethodRepository repository = new MethodRepository(cluster);
             boolean drops = !keys.containsAll(repository.keys(vendor));

@@ -16,6 +16,11 @@ public final class ConfigException extends Exception {
         this.problems = List.copyOf(problems);
     }
 
+    /** With one problem, in this line of the file. */
+    public ConfigException(String file, int line, String message) {
+        this(file, List.of(new Problem(line, message)));
+    }
+
     /** About what the configuration names, where the file itself is well. */
     public ConfigException(String message) {
         super(message);

@@ -6,10 +6,10 @@ import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -80,8 +80,8 @@ public final class MbrBoot {
             if (Files.size(file) > MAX_BYTES) {
                 throw new FormatException("MBR", Files.size(file) + " bytes", 0, "a small file");
             }
-            return MbrFormat.parseUnverified(Files.readString(file));
-        } catch (FormatException | CharacterCodingException e) {
+            return MbrFormat.parseUnverified(TextFiles.decode(Files.readAllBytes(file)));
+        } catch (FormatException e) {
             throw new IOException(
                     "The MBR "
                             + file

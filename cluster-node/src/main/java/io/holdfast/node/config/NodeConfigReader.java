@@ -7,6 +7,7 @@ import io.holdfast.node.config.ConfigException.Problem;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -54,7 +55,8 @@ final class NodeConfigReader {
                     file.toString(),
                     List.of(new Problem(1, "is larger than 64 KiB; not a node.yml")));
         }
-        NodeConfig config = new NodeConfigReader(file, mbr).parse(Files.readString(file));
+        NodeConfig config =
+                new NodeConfigReader(file, mbr).parse(TextFiles.decode(Files.readAllBytes(file)));
         FormatOneIdentity.refuse(config.identity(), "The node of " + file);
         return config;
     }

@@ -2,6 +2,7 @@ package io.holdfast.node.config;
 
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,7 +61,7 @@ public record PortalConfig(
         YamlSection root =
                 YamlSection.read(
                         file.toString(),
-                        Files.readString(file),
+                        TextFiles.decode(Files.readAllBytes(file)),
                         "listen, identity and nodes",
                         problems);
         Optional<Endpoint> listen = root.value("listen", true, ADDRESS, PortalConfig::address);

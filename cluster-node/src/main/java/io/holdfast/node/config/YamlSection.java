@@ -1,6 +1,9 @@
 package io.holdfast.node.config;
 
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.text.Durations;
 import java.io.StringReader;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -9,11 +12,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.events.Event;
+import org.yaml.snakeyaml.events.ScalarEvent;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.NodeTuple;
@@ -25,6 +31,8 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
  * line, and reading goes on with nothing in its place, so that all problems are found in one pass.
  */
 public final class YamlSection {
+    private static final int WRAP_COLUMN = 80;
+
     private final String path;
     private final int line;
     private final Map<String, Node> values = new LinkedHashMap<>();
@@ -83,12 +91,17 @@ public final class YamlSection {
         Node root;
         try {
             root = new Yaml(options).compose(new StringReader(text));
+            if (text.contains("!")) {
+                refuseTags(new Yaml(options).parse(new StringReader(text)), problems);
+            }
         } catch (MarkedYAMLException e) {
             int line = e.getProblemMark() == null ? 1 : e.getProblemMark().getLine() + 1;
             String hint =
                     String.valueOf(e.getMessage()).contains("alias")
                             ? ". Put what begins with * in quotes"
-                            : "";
+                            : String.valueOf(e.getMessage()).contains("scanning a tag")
+                                    ? ". Put what begins with ! in quotes"
+                                    : "";
             throw new ConfigException(
                     file,
                     List.of(
@@ -104,6 +117,54 @@ public final class YamlSection {
                     file, List.of(new ConfigException.Problem(1, "expected " + what)));
         }
         return new YamlSection("", 1, mapping, problems);
+    }
+
+    /** YAML takes a leading {@code !} for a tag and drops it, which would turn an exclude pattern into its opposite. */
+    private static void refuseTags(Iterable<Event> events, List<ConfigException.Problem> problems) {
+        for (Event event : events) {
+            if (event instanceof ScalarEvent scalar
+                    && scalar.getTag() != null
+                    && scalar.getTag().startsWith("!")) {
+                problems.add(
+                        new ConfigException.Problem(
+                                scalar.getStartMark().getLine() + 1,
+                                "YAML would drop '"
+                                        + scalar.getTag()
+                                        + "' as a tag. Put what begins with ! in quotes, as in '!keep.log'"));
+            }
+        }
+    }
+
+    /** Reports list items that lack their dashes: YAML joins such lines into one value. */
+    public void refuseJoinedLines(String key) {
+        Node node = values.get(key);
+        List<Node> items =
+                node instanceof SequenceNode list
+                        ? list.getValue()
+                        : Stream.ofNullable(node).toList();
+        for (Node item : items) {
+            if (item instanceof ScalarNode scalar && isJoined(scalar)) {
+                problem(
+                        lineOf(item),
+                        path
+                                + key
+                                + ": YAML would join these lines into the one value '"
+                                + scalar.getValue()
+                                + "'. Begin each item with '- ', at the same indentation");
+            }
+        }
+    }
+
+    /** Programs that write YAML also wrap a single value, but only a long one. */
+    private static boolean isJoined(ScalarNode scalar) {
+        int breaks = scalar.getEndMark().getLine() - scalar.getStartMark().getLine();
+        int width =
+                scalar.getStartMark().getColumn()
+                        + scalar.getEndMark().getIndex()
+                        - scalar.getStartMark().getIndex();
+        return scalar.isPlain()
+                && breaks > 0
+                && (width <= breaks * WRAP_COLUMN || scalar.getValue().contains(" /"));
     }
 
     /** The keys, in the order in which they stand there. */
@@ -189,7 +250,7 @@ public final class YamlSection {
         return value;
     }
 
-    /** A whole number in a range, or a default when the key is absent. */
+    /** A whole number in a range, or a default when the key is absent. A key in seconds also takes a duration. */
     int number(String key, int min, int max, int otherwise) {
         return value(
                         key,
@@ -197,11 +258,14 @@ public final class YamlSection {
                         "a whole number from " + min + " to " + max,
                         text -> {
                             try {
-                                int number = Integer.parseInt(text);
+                                long number =
+                                        key.endsWith("Seconds")
+                                                ? Durations.parseIn(ChronoUnit.SECONDS, text)
+                                                : Long.parseLong(text);
                                 return number < min || number > max
                                         ? Optional.empty()
-                                        : Optional.of(number);
-                            } catch (NumberFormatException e) {
+                                        : Optional.of((int) number);
+                            } catch (NumberFormatException | FormatException e) {
                                 return Optional.empty();
                             }
                         })

@@ -13,6 +13,7 @@ import io.holdfast.node.config.MbrBoot;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +63,7 @@ public final class OpenedMbr implements AutoCloseable {
      */
     public static void requireKeys(Path file) throws IOException {
         var _ = MbrBoot.read(file);
-        if (MbrFormat.keys(Files.readString(file)).isEmpty()) {
+        if (MbrFormat.keys(TextFiles.decode(Files.readAllBytes(file))).isEmpty()) {
             // Where format 1 kept the root certificate: in a node's folder, and in that of init.
             for (String identity : List.of("identity", "ca/root")) {
                 FormatOneIdentity.refuse(file.resolveSibling(identity), "The MBR " + file);
@@ -94,7 +95,7 @@ public final class OpenedMbr implements AutoCloseable {
             Path file, char[] passphrase, InstantSource clock, SecureRandom random)
             throws IOException, WrongPassphrase {
         UUID cluster = MbrBoot.read(file).cluster();
-        String text = Files.readString(file);
+        String text = TextFiles.decode(Files.readAllBytes(file));
         Path sealed = Files.createTempDirectory("holdfast-mbr-");
         try {
             MbrKeys keys = MbrKeys.in(text).orElseThrow(() -> noKeys(file));

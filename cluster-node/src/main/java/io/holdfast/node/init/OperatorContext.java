@@ -9,6 +9,7 @@ import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -74,7 +75,7 @@ public record OperatorContext(
 
     /** Writes it to its file, whole or not at all. */
     public void save() throws IOException {
-        JsonView old = Json.parse(Files.readString(file)).view();
+        JsonView old = Json.parse(TextFiles.decode(Files.readAllBytes(file))).view();
         String text =
                 print(
                         cluster,
@@ -124,7 +125,7 @@ public record OperatorContext(
      * @throws FormatException with the place
      */
     public static OperatorContext read(Path file) throws IOException {
-        OperatorContext context = parse(Files.readString(file), file);
+        OperatorContext context = parse(TextFiles.decode(Files.readAllBytes(file)), file);
         FormatOneIdentity.refuse(context.identity(), "The operator's context " + file);
         return context;
     }

@@ -4,6 +4,7 @@ import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFormat;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +38,7 @@ public final class SeedFile {
      * @throws io.holdfast.standard.FormatException with the place, for another version too
      */
     public static List<Resource> read(Path file) throws IOException {
-        JsonView root = Json.parse(Files.readString(file)).view();
+        JsonView root = Json.parse(TextFiles.decode(Files.readAllBytes(file))).view();
         if (root.intValue(VERSION) != 1) {
             throw root.get(VERSION).refuse("version 1");
         }

@@ -9,8 +9,8 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,7 +76,7 @@ public final class MbrFile implements AutoCloseable {
                             + ". Copy it from another node, or name the right file with --mbr");
         }
         try {
-            String text = Files.readString(file);
+            String text = TextFiles.decode(Files.readAllBytes(file));
             Mbr claimed = MbrFormat.parseUnverified(text);
             if (!claimed.cluster().equals(cluster)) {
                 throw new IOException(
@@ -96,7 +96,7 @@ public final class MbrFile implements AutoCloseable {
             MbrFile opened = new MbrFile(file, ClusterFiles.readClusterKey(identity), retry, mbr);
             opened.carryKeys(MbrKeys.in(text), identity);
             return opened;
-        } catch (FormatException | CharacterCodingException e) {
+        } catch (FormatException e) {
             throw new IOException(
                     "The MBR "
                             + file

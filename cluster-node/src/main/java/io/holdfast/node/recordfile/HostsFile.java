@@ -1,68 +1,78 @@
 package io.holdfast.node.recordfile;
 
 import io.holdfast.node.config.ConfigException;
+import io.holdfast.node.recordfile.CsvRows.Row;
 import io.holdfast.standard.Letters;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A table of clients as CSV (RFC 4180). Its first line names the columns: {@code name}, and any option of {@code client add}
- * without its dashes. Several values in one cell have {@code ;} between them. Cells may also be parted by {@code ;}
- * or by tabs, as spreadsheets write them. Pure.
+ * A table of clients as CSV. Its header names the columns: {@code name}, and any option of {@code client add}.
+ * Several values in one cell have {@code ;} or a line break between them. Pure.
  */
 public final class HostsFile {
     /** Some 100,000 clients. */
     public static final int MOST_CHARS = 16 << 20;
 
+    private static final String NAME_COLUMN = "name";
+    private static final String SEPARATORS = ",;\t|";
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
+    private static final Pattern NOT_IN_COLUMN_KEY = Pattern.compile("[^\\p{L}\\p{N}]");
     private static final int MOST_PROBLEMS = 100;
-
-    private record Row(int line, List<String> cells) {}
 
     private HostsFile() {}
 
     /**
-     * Its clients, with the words of the cells that are not empty.
+     * Its clients, with the values of the cells that are not empty.
      *
-     * @param name of the file, for errors
+     * @param file its name, for messages
+     * @param warnings told of each line and column that is ignored
      * @throws ConfigException with the lines that are wrong
      */
-    public static List<RecordFile.Entry> parse(String name, String text) throws ConfigException {
+    public static List<RecordFile.Entry> parse(String file, String text, Consumer<String> warnings)
+            throws ConfigException {
         if (text.length() > MOST_CHARS) {
             throw new ConfigException(
-                    name + " has more than " + (MOST_CHARS >> 20) + " MiB; split it");
+                    file + " has more than " + (MOST_CHARS >> 20) + " MiB; split it");
         }
-        List<Row> rows = rows(name, text.startsWith("\uFEFF") ? text.substring(1) : text);
-        if (rows.size() < 2) {
-            throw refused(
-                    name,
-                    1,
-                    "expected a line with the columns, as in name,address,source, and a line for each client");
-        }
-        List<Optional<Field>> columns = columns(name, rows.getFirst());
+        List<Row> rows = table(file, text.lines().toList(), warnings);
+        Row header = rows.getFirst();
+        Map<String, Integer> columns = columns(file, header, warnings);
         List<RecordFile.Entry> entries = new ArrayList<>();
         List<ConfigException.Problem> problems = new ArrayList<>();
         Map<String, Integer> lines = new HashMap<>();
-        for (Row row : rows.subList(1, rows.size())) {
-            String wrong =
-                    row.cells().size() == columns.size()
-                            ? ""
-                            : "expected " + columns.size() + " cells, found " + row.cells().size();
-            if (wrong.isEmpty()) {
-                RecordFile.Entry entry = entry(columns, row);
-                Integer before = lines.putIfAbsent(entry.name(), row.line());
-                entries.add(entry);
-                if (!NAME.matcher(entry.name()).matches()) {
+        int width = header.cells().size();
+        int needed = 1 + Collections.max(columns.values());
+        int nameAt = Objects.requireNonNull(columns.get(NAME_COLUMN));
+        for (Row row : rows) {
+            List<String> cells = row.cells();
+            boolean comment =
+                    cells.getFirst().startsWith("#") && (nameAt == 0 || cells.size() == 1);
+            if (comment || cells.equals(header.cells())) {
+                continue;
+            }
+            String wrong = "";
+            if (cells.size() < needed || !cells.stream().skip(width).allMatch(String::isEmpty)) {
+                wrong = "expected " + width + " cells, found " + cells.size();
+            } else {
+                String name = cells.get(nameAt);
+                Integer before = lines.putIfAbsent(name, row.line());
+                entries.add(
+                        new RecordFile.Entry(
+                                Kind.CLIENT, name, values(columns, cells), "", row.line()));
+                if (!NAME.matcher(name).matches()) {
                     wrong = "expected a name of letters, digits, '.', '_' and '-', at most 63";
                 } else if (before != null) {
-                    wrong = "client " + entry.name() + " stands in line " + before + " already";
+                    wrong = "client " + name + " stands in line " + before + " already";
                 }
             }
             if (!wrong.isEmpty() && problems.size() < MOST_PROBLEMS) {
@@ -70,57 +80,96 @@ public final class HostsFile {
             }
         }
         if (!problems.isEmpty()) {
-            throw new ConfigException(name, problems);
+            throw new ConfigException(file, problems);
+        }
+        if (entries.isEmpty()) {
+            throw new ConfigException(
+                    file, header.line(), "expected a line for each client below the columns");
         }
         return entries;
     }
 
-    /** The field of each column; none for the name. */
-    private static List<Optional<Field>> columns(String name, Row head) throws ConfigException {
-        Map<String, Optional<Field>> left = new LinkedHashMap<>(Map.of("name", Optional.empty()));
-        Kind.CLIENT
-                .fields()
-                .forEach(field -> left.put(field.option().substring(2), Optional.of(field)));
-        String all = String.join(", ", left.keySet());
-        List<Optional<Field>> columns = new ArrayList<>();
-        for (String cell : head.cells()) {
-            String word = Letters.lower(cell);
-            if (!left.containsKey(word)) {
-                throw refused(
-                        name,
-                        head.line(),
-                        "column '"
-                                + cell
-                                + "' is unknown, or stands twice; expected, with commas between: "
-                                + all);
+    /** The rows from the header on. The header is the first line with a cell "name", and it shows the separator. */
+    private static List<Row> table(String file, List<String> lines, Consumer<String> warnings)
+            throws ConfigException {
+        List<String> ignored = new ArrayList<>();
+        for (int i = 0; i < lines.size() && ignored.size() < MOST_PROBLEMS; i++) {
+            String line = lines.get(i);
+            for (char separator : SEPARATORS.toCharArray()) {
+                if (isHeader(line, separator)) {
+                    ignored.forEach(warnings);
+                    return CsvRows.read(
+                            file,
+                            String.join("\n", lines.subList(i, lines.size())),
+                            i + 1,
+                            separator);
+                }
             }
-            columns.add(left.remove(word));
+            if (!columnKey(line).matches("(sep)?") && !line.startsWith("#")) {
+                ignored.add(
+                        file + ":" + (i + 1) + ": this line is above the header and is ignored.");
+            }
         }
-        if (left.containsKey("name")) {
-            throw refused(name, head.line(), "expected a column 'name'");
+        throw noHeader(file, 1);
+    }
+
+    private static boolean isHeader(String line, char separator) {
+        return !line.startsWith("# ")
+                && Stream.of(line.split(Pattern.quote(String.valueOf(separator)), -1))
+                        .anyMatch(cell -> columnKey(cell).equals(NAME_COLUMN));
+    }
+
+    /** The position of each known column, by the key of its field. */
+    private static Map<String, Integer> columns(String file, Row header, Consumer<String> warnings)
+            throws ConfigException {
+        Map<String, String> known = new HashMap<>(Map.of(NAME_COLUMN, NAME_COLUMN));
+        Kind.CLIENT.fields().forEach(field -> known.put(columnKey(field.key()), field.key()));
+        Map<String, Integer> columns = new HashMap<>();
+        for (int i = 0; i < header.cells().size(); i++) {
+            String title = header.cells().get(i);
+            String key =
+                    known.getOrDefault(
+                            columnKey(title), known.get(columnKey(title).replaceFirst("s$", "")));
+            if (key == null) {
+                String column =
+                        title.isEmpty() ? (i + 1) + " has no title" : "'" + title + "' is unknown";
+                warnings.accept(
+                        file
+                                + ":"
+                                + header.line()
+                                + ": column "
+                                + column
+                                + " and is ignored. For the known ones, see: holdfast client add --help");
+            } else if (columns.put(key, i) != null) {
+                throw new ConfigException(
+                        file, header.line(), "column '" + title + "' stands twice");
+            }
+        }
+        if (!columns.containsKey(NAME_COLUMN)) {
+            throw noHeader(file, header.line());
         }
         return columns;
     }
 
-    private static RecordFile.Entry entry(List<Optional<Field>> columns, Row row) {
-        Map<String, String> words = new LinkedHashMap<>();
-        for (int i = 0; i < columns.size(); i++) {
-            String cell = row.cells().get(i);
-            columns.get(i)
-                    .filter(_ -> !cell.isEmpty())
-                    .ifPresent(field -> words.put(field.key(), value(field, cell)));
+    /** The same for {@code Run Limit}, {@code run_limit} and {@code --run-limit}. */
+    private static String columnKey(String title) {
+        return Letters.lower(NOT_IN_COLUMN_KEY.matcher(title).replaceAll(""));
+    }
+
+    private static Map<String, String> values(Map<String, Integer> columns, List<String> cells) {
+        Map<String, String> values = new LinkedHashMap<>();
+        for (Field field : Kind.CLIENT.fields()) {
+            Integer at = columns.get(field.key());
+            if (at != null && !cells.get(at).isEmpty()) {
+                values.put(field.key(), value(field, cells.get(at)));
+            }
         }
-        return new RecordFile.Entry(
-                Kind.CLIENT,
-                row.cells().get(columns.indexOf(Optional.empty())),
-                words,
-                "",
-                row.line());
+        return values;
     }
 
     private static String value(Field field, String cell) {
         if (field.isList()) {
-            return Stream.of(cell.split(";", -1))
+            return Stream.of(cell.split("[;\n]", -1))
                     .map(String::strip)
                     .filter(one -> !one.isEmpty())
                     .collect(Collectors.joining("\n"));
@@ -128,51 +177,8 @@ public final class HostsFile {
         return field.isTruth() ? Letters.lower(cell) : cell;
     }
 
-    /** What stands between the names of the columns. */
-    private static char separator(String text) {
-        String head = text.lines().filter(line -> !line.isBlank()).findFirst().orElse("");
-        return Stream.of(',', ';', '\t').filter(c -> head.indexOf(c) >= 0).findFirst().orElse(',');
-    }
-
-    /** Without the lines that are empty. */
-    private static List<Row> rows(String name, String text) throws ConfigException {
-        List<Row> rows = new ArrayList<>();
-        List<String> cells = new ArrayList<>();
-        StringBuilder cell = new StringBuilder();
-        char separator = separator(text);
-        boolean quoted = false;
-        int line = 1;
-        int began = 1;
-        for (int i = 0; i <= text.length(); i++) {
-            char c = i < text.length() ? text.charAt(i) : '\n';
-            if (c == '"' && quoted && text.startsWith("\"", i + 1)) {
-                cell.append(text.charAt(++i));
-            } else if (c == '"' && (quoted || cell.isEmpty())) {
-                quoted = !quoted;
-            } else if (quoted || (c != separator && c != '\n')) {
-                cell.append(c);
-            } else {
-                cells.add(cell.toString().strip());
-                cell.setLength(0);
-            }
-            if (c == '\n') {
-                line++;
-            }
-            if (c == '\n' && !quoted) {
-                if (!cells.stream().allMatch(String::isEmpty)) {
-                    rows.add(new Row(began, List.copyOf(cells)));
-                }
-                cells.clear();
-                began = line;
-            }
-        }
-        if (quoted) {
-            throw refused(name, began, "a quote is opened and never closed");
-        }
-        return rows;
-    }
-
-    private static ConfigException refused(String name, int line, String why) {
-        return new ConfigException(name, List.of(new ConfigException.Problem(line, why)));
+    private static ConfigException noHeader(String file, int line) {
+        return new ConfigException(
+                file, line, "expected a header with a column 'name', as in name,address,source");
     }
 }

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.DumperOptions.FlowStyle;
@@ -46,6 +47,7 @@ public record RecordFile(List<Entry> entries) {
     private static final int MAX_CHARS = 64 << 20;
     private static final int MAX_LINE = 16 << 10;
     private static final int MAX_COMMENT = 2000;
+    private static final Pattern SECOND_PATH = Pattern.compile("[ ,;]/");
 
     /** Copies the list. */
     public RecordFile {
@@ -111,6 +113,26 @@ public record RecordFile(List<Entry> entries) {
         return new RecordFile(entries);
     }
 
+    /** Warnings about values that are valid but probably not meant: several sources written as one. */
+    public List<String> warnings(String file) {
+        List<String> warnings = new ArrayList<>();
+        for (Entry entry : entries) {
+            entry.words()
+                    .getOrDefault("source", "")
+                    .lines()
+                    .filter(SECOND_PATH.asPredicate())
+                    .forEach(source ->
+                            warnings.add(
+                                    file
+                                            + ":"
+                                            + entry.line()
+                                            + ": source '"
+                                            + source
+                                            + "' is read as one path. For several, use a list in YAML, or ';' between them in CSV."));
+        }
+        return warnings;
+    }
+
     /** The lines of comment directly above a line, without their signs; empty for none. */
     private static String above(List<String> lines, int line) {
         int end = Math.min(line - 1, lines.size()); // YAML knows more ends of a line
@@ -142,6 +164,9 @@ public record RecordFile(List<Entry> entries) {
         YamlSection body = section.section(key, false);
         Map<String, String> words = new LinkedHashMap<>();
         for (Field field : kind.fields()) {
+            if (field.isList()) {
+                body.refuseJoinedLines(field.key());
+            }
             if (field.isList() && body.isList(field.key())) {
                 words.put(
                         field.key(),

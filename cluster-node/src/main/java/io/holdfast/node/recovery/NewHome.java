@@ -18,6 +18,7 @@ import io.holdfast.standard.Identifier.Param.KeyValue;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -110,7 +111,7 @@ final class NewHome implements AutoCloseable {
                 new NodeFolder(mbr, keys.clusterKey(), node, storagePort, self.host())
                         .write(draft, enrolment, Optional.empty());
         keys.sealedIssuer().at(site).save(draft);
-        String yaml = Files.readString(file);
+        String yaml = TextFiles.decode(Files.readAllBytes(file));
         List<String> media =
                 devices.stream()
                         .flatMap(device -> media(lookup, device, site).stream())

@@ -16,6 +16,7 @@ import io.holdfast.node.stores.CatalogHome;
 import io.holdfast.node.stores.PieceRows;
 import io.holdfast.node.stores.RecordCopy;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -124,7 +125,7 @@ final class StoppedCatalog implements AutoCloseable {
         DurableFile.write(
                 next,
                 NodeYaml.withCatalog(
-                                Files.readString(node.file()),
+                                TextFiles.decode(Files.readAllBytes(node.file())),
                                 new NodeConfig.Catalog(catalog.name(), to))
                         .getBytes(StandardCharsets.UTF_8));
         try {

@@ -14,6 +14,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Optional;
@@ -29,7 +30,7 @@ final class RecoveryCheck {
     static void play(NodeConfig node, Sandbox sandbox, RehearsalRun run)
             throws IOException, CatalogException, InterruptedException {
         try {
-            String text = Files.readString(node.mbr());
+            String text = TextFiles.decode(Files.readAllBytes(node.mbr()));
             var _ =
                     MbrFormat.parse(
                             text,

@@ -22,6 +22,7 @@ import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFormat;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -128,7 +129,7 @@ final class NodeFiles {
         if (config.seed().isEmpty()) {
             return List.of();
         }
-        Json json = Json.parse(Files.readString(config.seed().get()));
+        Json json = Json.parse(TextFiles.decode(Files.readAllBytes(config.seed().get())));
         JsonView view = new JsonView(json, "resources");
         List<JsonView> items = json instanceof Json.Arr ? view.list() : view.list("resources");
         return items.stream().map(ResourceFormat::fromJson).toList();

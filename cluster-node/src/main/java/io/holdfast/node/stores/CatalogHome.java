@@ -7,6 +7,7 @@ import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeYaml;
 import io.holdfast.node.site.FaultPoint;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -44,7 +45,11 @@ public final class CatalogHome {
         Path file = node.file().toRealPath();
         Path next = Path.of(node.file() + ".next");
         byte[] text =
-                NodeYaml.serving(Files.readString(file), node.roles(), name, port)
+                NodeYaml.serving(
+                                TextFiles.decode(Files.readAllBytes(file)),
+                                node.roles(),
+                                name,
+                                port)
                         .getBytes(StandardCharsets.UTF_8);
         DurableFile.write(next, text);
         try {
@@ -66,9 +71,6 @@ public final class CatalogHome {
                 : CatalogDatabaseConfig.of(
                         mariaDb.get().url(),
                         mariaDb.get().user(),
-                        Files.readString(mariaDb.get().passwordFile())
-                                .lines()
-                                .findFirst()
-                                .orElse(""));
+                        TextFiles.firstLine(Files.readAllBytes(mariaDb.get().passwordFile())));
     }
 }

@@ -10,6 +10,7 @@ import io.holdfast.replication.raft.SubmitException;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Tail;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,7 +79,7 @@ public final class RecordCopier implements RaftEvents, AutoCloseable {
         this.node = config.node();
         this.store = new OwnStore(config).folder();
         this.key = ClusterFiles.readClusterKey(config.identity());
-        this.settings = NodeYaml.settings(Files.readString(config.file()));
+        this.settings = NodeYaml.settings(TextFiles.decode(Files.readAllBytes(config.file())));
         this.source = source;
         this.promise = promise;
         this.clock = clock;

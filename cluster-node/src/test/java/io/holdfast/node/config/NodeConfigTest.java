@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.holdfast.standard.Site;
 import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -147,5 +149,16 @@ class NodeConfigTest {
                 .hasMessageStartingWith("node.yml:3: is not YAML: ");
         assertThatThrownBy(() -> load("- a\n")).hasMessageContaining("expected keys and values");
         assertThatThrownBy(() -> load("")).hasMessageContaining("expected keys and values");
+    }
+
+    @Test
+    void readsAFileSavedOnWindowsAndDurationsWithUnits() throws Exception {
+        NodeConfig plain = load(SMALL + "collection:\n  graceSeconds: 5400\n");
+        String text =
+                ("# Büro\n" + SMALL + "collection:\n  graceSeconds: 1h30m\n").replace("\n", "\r\n");
+        for (Charset charset : List.of(StandardCharsets.UTF_16, StandardCharsets.ISO_8859_1)) {
+            assertThat(NodeConfig.load(Files.writeString(plain.file(), text, charset)))
+                    .isEqualTo(plain);
+        }
     }
 }

@@ -52,7 +52,6 @@ import io.holdfast.node.people.MockProvider;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.recordfile.HostsFile;
 import io.holdfast.node.recordfile.RecordFile;
-import io.holdfast.node.recordfile.TextFile;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.stores.RecordCopy;
 import io.holdfast.replication.proto.cluster.v1.State;
@@ -85,6 +84,7 @@ import io.holdfast.standard.Retention;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.text.TextFiles;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -770,8 +770,7 @@ final class Targets {
                         "name,source,critical\r\ndb1,\"/a,\"\"b;/c\",true\r\n"),
                 file ->
                         HostsFile.parse(
-                                "hosts.csv",
-                                TextFile.decode("hosts.csv", Files.readAllBytes(file))),
+                                "hosts.csv", TextFiles.decode(Files.readAllBytes(file)), _ -> {}),
                 Set.of(ConfigException.class, IOException.class));
         text("alert-book", OwnBook::parse, "{\"messages\":2,\"open\":{\"no-leader: cluster\":17}}");
         text("alert-hook", AlertSecret.Hook::parse, "https://example.org:8443/a?b=c\nBearer x");

@@ -4,15 +4,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.node.config.ConfigException;
+import io.holdfast.standard.text.TextFiles;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class HostsFileTest {
+    private final List<String> warnings = new ArrayList<>();
+
+    private List<RecordFile.Entry> parse(String name, String text) throws ConfigException {
+        return HostsFile.parse(name, text, warnings::add);
+    }
+
     @Test
     void readsWhatASpreadsheetWrites() throws Exception {
         List<RecordFile.Entry> entries =
-                HostsFile.parse(
+                parse(
                         "hosts.csv",
                         "\uFEFFSource,Name,dr-address,critical\r\n\"/a,b; /say \"\"c\"\"\",db1,dr.example,TRUE\r\n,,,\r\n, web ,,");
 
@@ -32,29 +42,43 @@ class HostsFileTest {
 
     @Test
     void namesEveryLineThatIsWrong() {
-        assertThatThrownBy(() -> HostsFile.parse("h", "name,source\na,/x\n../b,/x\na,/y\nc\n"))
+        assertThatThrownBy(() -> parse("h", "name,source\na,/x\n../b,/x\na,/y\nc\n"))
                 .hasMessageContainingAll(
                         "h:3: expected a name",
                         "h:4: client a stands in line 2",
                         "h:5: expected 2 cells");
-        assertThatThrownBy(() -> HostsFile.parse("h", "name,sorce\na,/x"))
-                .hasMessageContaining("h:1: column 'sorce'");
-        assertThatThrownBy(() -> HostsFile.parse("h", "source\n/x"))
-                .hasMessageContaining("column 'name'");
-        assertThatThrownBy(() -> HostsFile.parse("h", "name\n\"a\nb"))
-                .hasMessageContaining("h:2: a quote");
-        assertThatThrownBy(() -> HostsFile.parse("h", "name\n"))
-                .isInstanceOf(ConfigException.class);
+        assertThatThrownBy(() -> parse("h", "name,source,Source\na,/x,/y"))
+                .hasMessageContaining("h:1: column 'Source' stands twice");
+        assertThatThrownBy(() -> parse("h", "name,source\n\na,\"/x\" y"))
+                .hasMessageContaining("h:3: text follows a closing quote");
+        assertThatThrownBy(() -> parse("h", "source\n/x")).hasMessageContaining("column 'name'");
+        assertThatThrownBy(() -> parse("h", "name\n\"a\nb")).hasMessageContaining("h:2: a quote");
+        assertThatThrownBy(() -> parse("h", "name\n")).isInstanceOf(ConfigException.class);
     }
 
-    private static List<RecordFile.Entry> saved(String text, String charset) throws Exception {
-        return HostsFile.parse("h", TextFile.decode("h", text.getBytes(charset)));
+    private List<RecordFile.Entry> saved(String text, String charset) throws Exception {
+        return parse("h", TextFiles.decode(text.getBytes(charset)));
     }
 
     @Test
-    void noCharacterIsGuessed() {
-        assertThatThrownBy(() -> saved("name,source\r\na,/srv\r\nb,/srv/Büro\r\n", "windows-1252"))
-                .hasMessageContainingAll("h:3: this line is not UTF-8", "'CSV UTF-8'");
+    void namesWhatItIgnores() throws Exception {
+        assertThat(parse("h", "Servers, 2026\nname,Remarks,sorce\na,checked,/x")).hasSize(1);
+        assertThat(String.join("\n", warnings))
+                .contains("h:1: this line", "h:2: column 'Remarks'", "h:2: column 'sorce'");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "name,source,run-limit\ra,/Büro;/b,1h\r",
+                "sep=;\r\nName;Sources;Run Limit\r\na;\"/Büro;/b\";1h;\r\n",
+                "name, source, run_limit\n# web servers\na, \"/Büro\n/b\" , \"1h\"\n"
+            })
+    void readsTheSameClientHoweverItIsWritten(String text) throws Exception {
+        assertThat(saved(text, "windows-1252"))
+                .extracting(RecordFile.Entry::words)
+                .containsExactly(Map.of("source", "/Büro\n/b", "runLimit", "1h"));
+        assertThat(warnings).isEmpty();
     }
 
     @Test

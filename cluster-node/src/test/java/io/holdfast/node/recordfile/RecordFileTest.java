@@ -260,4 +260,35 @@ class RecordFileTest {
             kind.fields().forEach(f -> assertThat(schema).contains(f.key() + "={"));
         }
     }
+
+    private static RecordFile withSource(String source) throws ConfigException {
+        return RecordFile.parse(
+                "f",
+                "clients:\n  a:\n    address: a\n    owner: x\n    group: g\n    source:\n"
+                        + source.indent(6));
+    }
+
+    @Test
+    void refusesWhatYamlWouldChangeSilently() {
+        for (String tagged : List.of("- ! keep.log", "- !/srv/My Files", "- !*.log")) {
+            assertThatThrownBy(() -> withSource(tagged))
+                    .hasMessageContainingAll("f:7: ", "! in quotes");
+        }
+        for (String joined :
+                List.of("/srv\n/etc", "- a.log\n  b.log", "- /srv\n  - /etc", "-/srv\n-/etc")) {
+            assertThatThrownBy(() -> withSource(joined))
+                    .hasMessageContainingAll("f:7: ", "Begin each item with '- '");
+        }
+    }
+
+    @Test
+    void keepsWrappedValuesAndWarnsOfSeveralPathsInOne() throws ConfigException {
+        String path = "/" + "long".repeat(20);
+        assertThat(withSource("- " + path + "\n  name!").entries().getFirst().words())
+                .containsEntry("source", path + " name!");
+        assertThat(withSource("/etc, /srv").warnings("f"))
+                .singleElement()
+                .asString()
+                .contains("one path");
+    }
 }

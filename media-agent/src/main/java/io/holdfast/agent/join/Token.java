@@ -5,6 +5,8 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
+import io.holdfast.standard.text.TextFiles;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -104,11 +106,16 @@ public final class Token {
 
     /** Reads the first line of a stream. */
     public static Token read(InputStream in) throws IOException {
-        StringBuilder line = new StringBuilder();
-        for (int c = in.read(); c >= 0 && c != '\n' && line.length() <= MAX_CHARS; c = in.read()) {
-            line.append((char) c);
+        ByteArrayOutputStream line = new ByteArrayOutputStream();
+        for (int c = in.read();
+                c >= 0 && c != '\n' && line.size() <= 2 * MAX_CHARS;
+                c = in.read()) {
+            line.write(c);
         }
-        return parse(line.toString());
+        if (line.size() % 2 == 1) {
+            line.write('\n'); // completes the line end in big-endian UTF-16
+        }
+        return parse(TextFiles.firstLine(line.toByteArray()));
     }
 
     /** The token itself, with its secret. */

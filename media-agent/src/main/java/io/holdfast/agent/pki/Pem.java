@@ -2,6 +2,7 @@ package io.holdfast.agent.pki;
 
 import io.holdfast.agent.DurableFile;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.text.TextFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -81,7 +82,11 @@ public final class Pem {
      * @throws IOException with a message that names the file and the expected form
      */
     public static List<X509Certificate> readCertificates(Path file) throws IOException {
-        return parse(bytesOf(file), "Certificate file " + file);
+        byte[] bytes = bytesOf(file);
+        String text = TextFiles.decode(bytes);
+        boolean isPem = text.contains("-----BEGIN "); // otherwise DER, which is not text
+        return parse(
+                isPem ? text.getBytes(StandardCharsets.UTF_8) : bytes, "Certificate file " + file);
     }
 
     private static List<X509Certificate> parse(byte[] text, String what) throws IOException {
@@ -114,7 +119,7 @@ public final class Pem {
 
     /** What stands between the lines {@code BEGIN} and {@code END} of a label. */
     static byte[] readBlock(Path file, String label) throws IOException {
-        String text = new String(bytesOf(file), StandardCharsets.ISO_8859_1);
+        String text = TextFiles.decode(bytesOf(file));
         String begin = "-----BEGIN " + label + "-----";
         int from = text.indexOf(begin);
         int to = text.indexOf("-----END " + label + "-----");

@@ -4,13 +4,11 @@ import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.TagRule;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;
@@ -53,8 +51,7 @@ public final class Adapters {
     static Adapter load(Path file) throws IOException {
         try {
             return parse(text(file));
-        } catch (CharacterCodingException e) {
-            throw new IOException(file + " is not UTF-8. Save it as that", e);
+
         } catch (NoSuchFileException e) {
             // No example here: a node shows an agent's double quotes as single ones, which are no
             // JSON.
@@ -76,10 +73,7 @@ public final class Adapters {
 
     private static String text(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(in.readNBytes(MAX_BYTES)))
-                    .toString();
+            return TextFiles.decode(in.readNBytes(MAX_BYTES));
         }
     }
 
@@ -151,11 +145,7 @@ public final class Adapters {
         return () -> {
             // A tag is no secret, so no symlink must lead root to a file that is one.
             try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
-                return new String(in.readNBytes(1024), StandardCharsets.UTF_8)
-                        .lines()
-                        .findFirst()
-                        .orElse("")
-                        .strip();
+                return TextFiles.firstLine(in.readNBytes(1024)).strip();
             }
         };
     }

@@ -1,6 +1,7 @@
 package io.holdfast.agent.stream;
 
 import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +46,8 @@ public final class OwnFiles {
             return List.of();
         }
         require(file, top);
-        return Files.readAllLines(file).stream()
+        return TextFiles.decode(Files.readAllBytes(file))
+                .lines()
                 .map(String::strip)
                 .filter(line -> !line.isEmpty() && !line.startsWith("#"))
                 .toList();

@@ -149,7 +149,7 @@ class FolderAdapterTest {
                 .hasMessageContainingAll("There is no " + file, "keys folder")
                 .hasMessageNotContaining("\"");
         Files.write(file, "{\"folder\": \"/srv/Büro\", \"tag\": \"t\"}".getBytes("windows-1252"));
-        assertThatThrownBy(() -> Adapters.load(file)).hasMessageContaining("is not UTF-8");
+        assertThat(Adapters.load(file)).isInstanceOf(FolderAdapter.class);
 
         for (String wrong :
                 List.of(

@@ -4,10 +4,10 @@ import com.google.common.base.Throwables;
 import io.holdfast.node.api.FeedApi;
 import io.holdfast.node.config.PortalConfig;
 import io.holdfast.portal.Portal;
+import io.holdfast.standard.text.TextFiles;
 import io.micronaut.context.ApplicationContext;
 import io.micronaut.data.connection.jdbc.advice.DelegatingDataSource;
 import io.micronaut.transaction.SynchronousTransactionManager;
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -16,7 +16,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -62,12 +61,12 @@ public final class Ledger implements AutoCloseable {
                     "");
         }
         PortalConfig.MariaDb server = config.mariaDb().get();
-        try (BufferedReader secret = Files.newBufferedReader(server.passwordFile())) {
+        try {
             return open(
                     "mariadb",
                     server.url(),
                     server.user(),
-                    Objects.requireNonNullElse(secret.readLine(), ""));
+                    TextFiles.firstLine(Files.readAllBytes(server.passwordFile())));
         } catch (FileSystemException e) {
             throw new IOException(
                     "The portal cannot read "
