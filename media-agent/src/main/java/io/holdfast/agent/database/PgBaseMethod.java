@@ -1,26 +1,20 @@
 package io.holdfast.agent.database;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Dump;
 import io.holdfast.agent.stream.Program;
-import io.holdfast.agent.stream.Running;
 import io.holdfast.agent.stream.Stored;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.standard.Identifier;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.stream.Stream;
 
 /**
@@ -31,38 +25,14 @@ import java.util.stream.Stream;
  * @param home the agent's folder
  */
 record PgBaseMethod(String version, Path home) implements StreamMethod {
-    private static final String BASE = "base.tar";
+    /** The parameter that names a folder for the tablespaces, and that folder in the target by default. */
+    private static final String TABLESPACES = "tablespaces";
 
     /** Where a restored data folder has the files of {@link PgConfig}. No server reads them there. */
     private static final String ORIGINAL_CONFIG = "original-config";
 
     /** Of a copy that has no settings: not the usual one, on which clients look for the original. */
     private static final int SPARE_PORT = 15432;
-
-    private static final Duration POLL = Duration.ofMillis(200);
-
-    /** For the server to archive its last segment: two minutes. */
-    private static final int ARCHIVE_POLLS = 600;
-
-    /** A commit in the log: recovery stops at a moment only when it finds one after it. */
-    private static final String COMMIT = "DO $$ BEGIN PERFORM txid_current(); END $$; ";
-
-    /** The private server talks to nobody, whatever the folder's own settings say. */
-    private static final List<String> PRIVATE =
-            List.of(
-                    "config_file=/dev/null",
-                    "listen_addresses=",
-                    "port=5432",
-                    "ssl=off",
-                    "hot_standby=off",
-                    "archive_mode=off",
-                    "logging_collector=off",
-                    "max_logical_replication_workers=0",
-                    "max_prepared_transactions=1000",
-                    "restore_command=false",
-                    "recovery_target_timeline=current",
-                    "recovery_target_inclusive=off",
-                    "recovery_target_action=promote");
 
     @Override
     public String name() {
@@ -76,158 +46,57 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(List.of(), List.of("server", Logs.UNTIL));
+        return StreamMethod.restoring(List.of(), List.of("server", Logs.UNTIL, TABLESPACES));
     }
 
     @Override
     public Dumping dump(Identifier input) {
-        return dump ->
-                dump(new Postgres(Server.named(home, Postgres.KIND, input.location())), dump);
-    }
-
-    private static void dump(Postgres postgres, Dump dump) throws IOException {
-        JobMonitor monitor = dump.monitor();
-        Optional<Path> archive = postgres.server().get("logs").map(Path::of);
-        String position =
-                archive.isEmpty()
-                        ? ""
-                        : postgres.sql(
-                                monitor,
-                                COMMIT
-                                        + "SELECT system_identifier || ',' || pg_walfile_name(pg_current_wal_lsn()) FROM pg_control_system()");
-        // The WAL that makes the copy consistent is fetched at its end: a slot keeps it until then.
-        try (Running slot = postgres.psql(Postgres.KIND).start(monitor)) {
-            String name = "holdfast_" + dump.job().toString().substring(24);
-            slot.tell(
-                    "SELECT 1 FROM pg_create_physical_replication_slot('"
-                            + name
-                            + "', true, true);\n");
-            var _ = slot.line();
-            dump.add(
-                    BASE,
-                    postgres.client("pg_basebackup", Postgres.KIND)
-                            .and(
-                                    "--pgdata=-",
-                                    "--format=tar",
-                                    "--wal-method=fetch",
-                                    "--checkpoint=fast",
-                                    "--no-manifest"));
-            slot.finish();
-        }
-        PgConfig.add(postgres, dump);
-        if (archive.isEmpty()) {
-            monitor.say(
-                    "logs",
-                    "none are kept: "
-                            + postgres.server().file()
-                            + " names no folder of archived WAL");
-            return;
-        }
-        Logs.add(
-                dump,
-                position,
-                () -> postgres.sql(monitor, "SELECT floor(extract(epoch FROM clock_timestamp()))"),
-                (from, logs) -> addWal(postgres, archive.get(), from, logs));
-    }
-
-    private static void addWal(Postgres postgres, Path archive, String position, Dump logs)
-            throws IOException {
-        JobMonitor monitor = logs.monitor();
-        String[] now =
-                postgres.sql(
-                                monitor,
-                                COMMIT
-                                        + "SELECT system_identifier, pg_walfile_name(pg_switch_wal()), bytes_per_wal_segment FROM pg_control_system(), pg_control_init()")
-                        .split("\\|", -1);
-        String last = now[1];
-        long segmentBytes = Long.parseLong(now[2]);
-        if (!position.matches(now[0] + "," + last.substring(0, 8) + "[0-9A-F]{16}")) {
-            throw new JobFailed("that one was of another server, or of another timeline");
-        }
-        for (int i = 0; archive.resolve(last).toFile().length() != segmentBytes; i++) {
-            if (i == ARCHIVE_POLLS) {
-                throw new JobFailed(
-                        "the server does not archive its WAL to " + archive + ", uncompressed");
-            }
-            Logs.pause(POLL, monitor);
-        }
-        long perId = (1L << 32) / segmentBytes;
-        for (long n = number(position.split(",", -1)[1], perId); n <= number(last, perId); n++) {
-            String name = "%s%08X%08X".formatted(last.substring(0, 8), n / perId, n % perId);
-            if (archive.resolve(name).toFile().length() != segmentBytes) {
-                throw new JobFailed(
-                        archive
-                                + " lacks the segment "
-                                + name
-                                + ". Keep WAL there until the next backup");
-            }
-            try (InputStream in =
-                    Files.newInputStream(archive.resolve(name), LinkOption.NOFOLLOW_LINKS)) {
-                logs.add(name, in);
-            }
-        }
-    }
-
-    private static long number(String segment, long perId) {
-        return Long.parseLong(segment, 8, 16, 16) * perId + Long.parseLong(segment, 16, 24, 16);
+        return dump -> PgBaseBackup.add(Server.named(home, Postgres.KIND, input.location()), dump);
     }
 
     @Override
     public Loading load(Identifier output) {
-        Optional<Instant> until = Logs.until(output);
+        var _ = Logs.until(output);
         if (!output.location().matches("/[^\\p{Cntrl}]+")) {
             throw Errors.refused(
                     "Refused output " + output + ": a whole server is restored into a new folder",
                     "Name one, as in: --target pgbase:///var/lib/postgresql/restored");
         }
-        return stored ->
-                load(
-                        Server.of(home, Postgres.KIND, output),
-                        Path.of(output.location()),
-                        until,
-                        stored);
+        return stored -> {
+            stored.requireTrusted("A data folder holds commands that its server runs");
+            return load(Server.of(home, Postgres.KIND, output), output, stored);
+        };
     }
 
-    private static String load(Server server, Path folder, Optional<Instant> until, Stored stored)
-            throws IOException {
-        stored.requireTrusted("A data folder holds commands that its server runs");
+    static String load(Server server, Identifier output, Stored stored) throws IOException {
+        JobMonitor monitor = stored.monitor();
+        Optional<Instant> until = Logs.until(output);
         Stored base = Logs.base(stored, until);
-        boolean exists = Files.exists(folder);
-        try (Stream<Path> entries = exists ? Files.list(folder) : Stream.empty()) {
-            if (entries.findAny().isPresent()) {
-                throw new JobFailed(
-                        folder
-                                + " is not empty, and a data folder is never overwritten; nothing was restored. Name a new one");
-            }
+        Path folder = Path.of(output.location());
+        Path spaces = folder.resolve(output.param(TABLESPACES).orElse(TABLESPACES));
+        boolean hasSpaces = base.names().contains(PgBaseBackup.BASE_WITH_TABLESPACES);
+        requireEmpty(folder);
+        requireEmpty(spaces);
+        Optional<PgVersion> noted = base.note(PgArchive.SERVER_VERSION).flatMap(PgVersion::find);
+        if (noted.isPresent()) {
+            var _ = PgRecovery.serverProgram(server, noted.get(), monitor);
         }
         String told =
                 Restoring.told(stored, false, "The server in " + folder)
-                        + until.map(moment -> " as it was before " + moment).orElse("");
+                        + until.map(moment -> " as it was before " + moment).orElse("")
+                        + (hasSpaces ? ", with its tablespaces in " + spaces : "");
         if (stored.dryRun()) {
             return told;
         }
-        JobMonitor monitor = stored.monitor();
         try (Restoring restoring = new Restoring(stored)) {
-            run(server, monitor, "install", "--directory", "--mode=700", folder.toString());
-            restoring.unlessDone(
-                    "Folder " + folder,
-                    lasting ->
-                            run(
-                                    server,
-                                    lasting,
-                                    "find",
-                                    folder + "/",
-                                    "-mindepth",
-                                    exists ? "1" : "0",
-                                    "-delete"));
+            create(server, folder, restoring);
             base.feed(
-                    BASE,
-                    tool(server, "tar")
-                            .and(
-                                    "--extract",
-                                    "--ignore-zeros",
-                                    "--file=-",
-                                    "--directory=" + folder));
+                    hasSpaces ? PgBaseBackup.BASE_WITH_TABLESPACES : PgBaseBackup.BASE,
+                    extractor(server, folder));
+            if (hasSpaces) {
+                create(server, spaces, restoring);
+                extractTablespaces(server, base, folder, spaces);
+            }
             if (until.isPresent()) {
                 Stored logs = Logs.after(base);
                 for (String name : logs.names()) {
@@ -235,22 +104,71 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
                 }
             }
             String configured = configure(server, folder, base);
-            addMissing(server, folder.resolve("recovery.signal"), "", monitor);
-            run(server, monitor, "rm", "--force", folder.resolve("standby.signal").toString());
-            String programs =
-                    programs(
-                            server,
+            PgVersion version =
+                    PgVersion.parse(
                             run(server, monitor, "cat", folder.resolve("PG_VERSION").toString()));
-            recover(server, programs, folder, until, restoring, monitor);
-            run(server, monitor, "sync", "--file-system", folder.toString());
+            new PgRecovery(server, folder, version, monitor).run(until, restoring);
+            run(
+                    server,
+                    monitor,
+                    "sync",
+                    "--file-system",
+                    folder.toString(),
+                    (hasSpaces ? spaces : folder).toString());
             restoring.done();
             return told
                     + ", and stopped"
                     + configured
                     + ". As its owner, start it with: "
-                    + programs
-                    + "pg_ctl start -D "
+                    + PgPrograms.best(server, "pg_ctl", version).file()
+                    + " start -D "
                     + folder;
+        }
+    }
+
+    private static void requireEmpty(Path folder) throws IOException {
+        try (Stream<Path> entries = Files.exists(folder) ? Files.list(folder) : Stream.empty()) {
+            if (entries.findAny().isPresent()) {
+                throw new JobFailed(
+                        folder
+                                + " is not empty, and a data folder is never overwritten; nothing was restored. Name a new one");
+            }
+        }
+    }
+
+    private static void create(Server server, Path folder, Restoring restoring) throws IOException {
+        String depth = Files.exists(folder) ? "1" : "0";
+        run(server, restoring.lasting(), "install", "--directory", "--mode=700", folder.toString());
+        restoring.unlessDone(
+                "Folder " + folder,
+                lasting ->
+                        run(server, lasting, "find", folder + "/", "-mindepth", depth, "-delete"));
+    }
+
+    private static Program extractor(Server server, Path folder) {
+        return tool(server, "tar")
+                .and("--extract", "--ignore-zeros", "--file=-", "--directory=" + folder);
+    }
+
+    /** Links the tablespaces itself: with its {@code tablespace_map}, the server would use the original's folders. */
+    private static void extractTablespaces(Server server, Stored base, Path folder, Path spaces)
+            throws IOException {
+        JobMonitor monitor = base.monitor();
+        run(server, monitor, "rm", "--force", folder.resolve("tablespace_map").toString());
+        for (String name : base.names()) {
+            Matcher oid = PgBaseBackup.TABLESPACE.matcher(name);
+            if (oid.matches()) {
+                Path space = spaces.resolve(oid.group(1));
+                run(server, monitor, "install", "--directory", "--mode=700", space.toString());
+                base.feed(name, extractor(server, space));
+                run(
+                        server,
+                        monitor,
+                        "ln",
+                        "-sfT",
+                        space.toString(),
+                        folder.resolve("pg_tblspc").resolve(oid.group(1)).toString());
+            }
         }
     }
 
@@ -297,12 +215,12 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
     }
 
     /** All that touches the folder runs as the server's user, who may have put links on the way. */
-    private static String run(Server server, JobMonitor monitor, String name, String... arguments)
+    static String run(Server server, JobMonitor monitor, String name, String... arguments)
             throws IOException {
         return tool(server, name).and(arguments).text(monitor, "");
     }
 
-    private static Program writer(Server server, Path file) {
+    static Program writer(Server server, Path file) {
         return tool(server, "dd").and("of=" + file, "bs=1M", "status=none");
     }
 
@@ -314,79 +232,5 @@ record PgBaseMethod(String version, Path home) implements StreamMethod {
             writer(server, file).text(monitor, content);
         }
         return missing;
-    }
-
-    /** The folder of the server's programs, with a slash; empty where they are found without. */
-    private static String programs(Server server, String major) {
-        return server.get("programs")
-                .or(() ->
-                        Stream.of(
-                                        "/usr/lib/postgresql/" + major + "/bin",
-                                        "/usr/pgsql-" + major + "/bin")
-                                .filter(folder -> Files.isDirectory(Path.of(folder)))
-                                .findFirst())
-                .map(folder -> folder + "/")
-                .orElse("");
-    }
-
-    private static void recover(
-            Server server,
-            String programs,
-            Path folder,
-            Optional<Instant> until,
-            Restoring restoring,
-            JobMonitor monitor)
-            throws IOException {
-        String sockets = run(server, monitor, "mktemp", "--directory");
-        restoring.atEnd(
-                "Folder " + sockets, lasting -> run(server, lasting, "rm", "--recursive", sockets));
-        List<String> settings =
-                Stream.concat(
-                                PRIVATE.stream(),
-                                Stream.of(
-                                        "data_directory=" + folder,
-                                        "hba_file=" + folder.resolve("pg_hba.conf"),
-                                        "ident_file=" + folder.resolve("pg_ident.conf"),
-                                        "unix_socket_directories=" + sockets,
-                                        until.map(t ->
-                                                        "recovery_target_time="
-                                                                + t.toString().replace("Z", "+00"))
-                                                .orElse("recovery_target=immediate")))
-                        .map(setting -> "--" + setting)
-                        .toList();
-        try (Running postgres =
-                tool(server, programs + "postgres")
-                        .and("-D", folder.toString())
-                        .and(settings)
-                        .start(monitor)) {
-            while (!isReady(folder)) {
-                if (!postgres.isAlive()) {
-                    postgres.finish();
-                    throw new JobFailed(
-                            "The server has stopped before it had recovered; the job's log says why");
-                }
-                Logs.pause(POLL, monitor);
-            }
-            run(
-                    server,
-                    monitor,
-                    programs + "pg_ctl",
-                    "stop",
-                    "--mode=fast",
-                    "--no-wait",
-                    "-D",
-                    folder.toString());
-            postgres.finish();
-        }
-    }
-
-    /** As {@code pg_ctl} asks it: the last line of the server's own file. */
-    private static boolean isReady(Path folder) {
-        try (InputStream in =
-                Files.newInputStream(folder.resolve("postmaster.pid"), LinkOption.NOFOLLOW_LINKS)) {
-            return new String(in.readNBytes(1 << 14), UTF_8).strip().endsWith("\nready");
-        } catch (IOException e) {
-            return false;
-        }
     }
 }

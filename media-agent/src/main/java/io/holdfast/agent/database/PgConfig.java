@@ -35,7 +35,7 @@ final class PgConfig {
     /** Adds the files. Without them it is still a good dump, so their failure is a warning. */
     static void add(Postgres postgres, Dump dump) throws IOException {
         JobMonitor monitor = dump.monitor();
-        if (!postgres.sql(monitor, "SHOW is_superuser").equals("on")) {
+        if (!postgres.isSuperuser(monitor)) {
             monitor.say(
                     "configuration",
                     "files outside the data folder are not kept: only a superuser may read them");

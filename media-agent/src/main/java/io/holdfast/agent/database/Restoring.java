@@ -15,6 +15,9 @@ final class Restoring implements AutoCloseable {
     static final String RUNS_AS_CODE =
             "Whoever has written a dump can take over the server that loads it, with all its databases";
 
+    /** The word in a target that restores a database without the objects that cannot be created. */
+    static final String SKIP_FAILED = "skip-failed";
+
     private final Stored stored;
     private final JobMonitor lasting;
     private final Deque<Undo> undos = new ArrayDeque<>();
@@ -75,7 +78,7 @@ final class Restoring implements AutoCloseable {
     }
 
     /** One that logs and waits as {@code monitor} does, and that no cancel reaches. */
-    private static JobMonitor lasting(JobMonitor monitor) {
+    static JobMonitor lasting(JobMonitor monitor) {
         JobMonitor lasting = new JobMonitor((_, who, what) -> monitor.say(who, what));
         lasting.allowSilence(monitor.silence());
         return lasting;

@@ -37,7 +37,8 @@ final class Server {
                     "ca",
                     "programs",
                     "run-as",
-                    "logs");
+                    "logs",
+                    "scratch");
 
     private final Path file;
     private final Map<String, String> settings = new HashMap<>();

@@ -33,6 +33,8 @@ public final class Program {
     private String user = "";
     private Optional<Duration> silence = Optional.empty();
     private boolean readsAll = true;
+    private boolean mergesErrors;
+    private List<String> wrapper = List.of();
 
     private Program(String name, List<String> command) {
         this.name = name;
@@ -56,6 +58,8 @@ public final class Program {
         copy.user = user;
         copy.silence = silence;
         copy.readsAll = readsAll;
+        copy.mergesErrors = mergesErrors;
+        copy.wrapper = wrapper;
         return copy;
     }
 
@@ -105,13 +109,35 @@ public final class Program {
         return copy;
     }
 
+    /** With stderr in its output instead of the job's log, for a caller that reads its messages. */
+    public Program mergingErrors() {
+        Program copy = copy(command);
+        copy.mergesErrors = true;
+        return copy;
+    }
+
+    /** Started by a command that confines it. That command chooses the user, so {@link #as} does not count. */
+    public Program wrappedIn(List<String> confining) {
+        Program copy = copy(command);
+        copy.wrapper = List.copyOf(confining);
+        return copy;
+    }
+
+    /** The file that would run. @throws JobFailed when it is not installed */
+    public Path file() throws JobFailed {
+        return Path.of(located(command.getFirst()));
+    }
+
     /** Starts it. The caller closes the answer. */
     public Running start(JobMonitor monitor) throws IOException {
         monitor.checkCancelled();
-        List<String> line = new ArrayList<>(asUser(monitor));
+        List<String> line = new ArrayList<>(wrapper.isEmpty() ? asUser(monitor) : wrapper);
         line.add(located(command.getFirst()));
         line.addAll(command.subList(1, command.size()));
-        ProcessBuilder builder = new ProcessBuilder(line).directory(folder.toFile());
+        ProcessBuilder builder =
+                new ProcessBuilder(line)
+                        .directory(folder.toFile())
+                        .redirectErrorStream(mergesErrors);
         builder.environment().clear();
         builder.environment().putAll(environment);
         return new Running(name, builder.start(), monitor, silence.orElse(monitor.silence()));

@@ -27,6 +27,16 @@ public final class Said {
 
     /** Reads to the end. */
     public void read(InputStream stream) throws IOException {
+        read(stream, _ -> {});
+    }
+
+    /** Takes lines, and ends the reading by throwing. */
+    public interface Listener {
+        void line(String line) throws IOException;
+    }
+
+    /** Reads to the end, and gives every line that is not empty to a listener, too. */
+    public void read(InputStream stream, Listener listener) throws IOException {
         Reader in = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8));
         StringBuilder line = new StringBuilder();
         int c;
@@ -38,6 +48,7 @@ public final class Said {
                 }
             } else if (!line.isEmpty()) {
                 heard(line.toString());
+                listener.line(line.toString());
                 line.setLength(0);
             }
         } while (c >= 0);
@@ -59,7 +70,7 @@ public final class Said {
     }
 
     /** The last few lines as one: an error often has a detail and a hint after it. */
-    synchronized String lastLines() {
+    public synchronized String lastLines() {
         return String.join(" ", last.stream().map(String::strip).toList());
     }
 }

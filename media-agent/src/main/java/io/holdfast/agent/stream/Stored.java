@@ -284,6 +284,11 @@ public final class Stored {
         return new Content(name, file, first);
     }
 
+    /** As {@link #open}, for a check before the restore: it does not count as progress. */
+    public InputStream peek(String name) throws JobFailed {
+        return new Content(name, file(name), false);
+    }
+
     /** A short stream. @throws JobFailed when it has more than {@code most} bytes */
     public byte[] bytes(String name, int most) throws IOException {
         if (size(name) > most) {

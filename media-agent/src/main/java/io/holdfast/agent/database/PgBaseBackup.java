@@ -1,0 +1,201 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.Dump;
+import io.holdfast.agent.stream.Program;
+import io.holdfast.agent.stream.Running;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** Takes a base backup of a PostgreSQL server, and adds the WAL that it has archived since the one before. */
+final class PgBaseBackup {
+    /** The data folder of a server without tablespaces. */
+    static final String BASE = "base.tar";
+
+    /** That of a server with tablespaces. An agent of 0.2 must not find it: its recovery would write into the original's tablespaces. */
+    static final String BASE_WITH_TABLESPACES = "data.tar";
+
+    /** The stream of a tablespace, by its oid. */
+    static final Pattern TABLESPACE = Pattern.compile("(\\d+)\\.tar");
+
+    private static final Duration POLL = Duration.ofMillis(200);
+
+    /** For the server to archive its last segment: two minutes. */
+    private static final int ARCHIVE_POLLS = 600;
+
+    /** A commit in the log: recovery stops at a moment only when it finds one after it. */
+    private static final String COMMIT = "DO $$ BEGIN PERFORM txid_current(); END $$; ";
+
+    private PgBaseBackup() {}
+
+    static void add(Server server, Dump dump) throws IOException {
+        JobMonitor monitor = dump.monitor();
+        Postgres postgres = Postgres.connect(server, monitor, Postgres.MAINTENANCE);
+        Optional<Path> archive = walArchive(postgres, monitor);
+        String position =
+                archive.isEmpty()
+                        ? ""
+                        : postgres.sql(
+                                monitor,
+                                COMMIT
+                                        + "SELECT system_identifier || ',' || pg_walfile_name(pg_current_wal_lsn()) FROM pg_control_system()");
+        List<String> tablespaces = tablespaceStreams(postgres, monitor);
+        copy(postgres, tablespaces, dump);
+        // Replaying CREATE TABLESPACE would write into the original's folder.
+        if (!tablespaces.equals(tablespaceStreams(postgres, monitor))) {
+            throw new JobFailed(
+                    "A tablespace was created or dropped during the backup. Run it again");
+        }
+        dump.note(PgArchive.SERVER_VERSION, postgres.version().toString());
+        PgConfig.add(postgres, dump);
+        if (archive.isPresent()) {
+            Logs.add(
+                    dump,
+                    position,
+                    () ->
+                            postgres.sql(
+                                    monitor, "SELECT floor(extract(epoch FROM clock_timestamp()))"),
+                    (from, logs) -> {
+                        if (!dump.before()
+                                .orElseThrow()
+                                .names()
+                                .containsAll(tablespaceStreams(postgres, monitor))) {
+                            throw new JobFailed("a tablespace was created in between");
+                        }
+                        addWal(postgres, archive.get(), from, logs);
+                    });
+        }
+    }
+
+    /** The folder of archived WAL; where this backup cannot keep any, the job's log says why. */
+    private static Optional<Path> walArchive(Postgres postgres, JobMonitor monitor)
+            throws IOException {
+        Path settings = postgres.server().file();
+        Optional<Path> archive = postgres.server().get("logs").map(Path::of);
+        if (archive.isEmpty()) {
+            monitor.say("logs", "none are kept: " + settings + " names no folder of archived WAL");
+        } else if (postgres.isStandby(monitor)) {
+            monitor.warn(
+                    "The base backup is whole, but has no logs for --until: this server is a standby. Back up its primary, or remove 'logs' from "
+                            + settings);
+        } else if (!postgres.version().atLeast(10)) {
+            monitor.warn(
+                    "The base backup is whole, but has no logs for --until: they need PostgreSQL 10. Remove 'logs' from "
+                            + settings);
+        } else {
+            return archive;
+        }
+        return Optional.empty();
+    }
+
+    private static List<String> tablespaceStreams(Postgres postgres, JobMonitor monitor)
+            throws IOException {
+        return postgres.sql(
+                        monitor,
+                        "SELECT oid || '.tar' FROM pg_tablespace WHERE spcname NOT IN ('pg_default', 'pg_global') ORDER BY oid")
+                .lines()
+                .toList();
+    }
+
+    private static void copy(Postgres postgres, List<String> tablespaces, Dump dump)
+            throws IOException {
+        JobMonitor monitor = dump.monitor();
+        Program tool = postgres.programs("pg_basebackup").getFirst();
+        Program backup =
+                postgres.connecting(tool, postgres.maintenance())
+                        .and("--format=tar", "-Xfetch", "--checkpoint=fast")
+                        .and(
+                                PgVersion.of(tool, monitor).atLeast(13)
+                                        ? List.of("--no-manifest", "--no-sync")
+                                        : List.of());
+        // The WAL that makes the copy consistent is fetched at its end: a slot keeps it until then.
+        try (Running slot = postgres.psql(postgres.maintenance()).start(monitor)) {
+            if (postgres.version().atLeast(10)) {
+                slot.tell(
+                        "SELECT 1 FROM pg_create_physical_replication_slot('holdfast_"
+                                + dump.job().toString().substring(24)
+                                + "', true, true);\n");
+                var _ = slot.line();
+            }
+            if (tablespaces.isEmpty()) {
+                dump.add(BASE, backup.and("--pgdata=-"));
+            } else {
+                copyThroughDisk(postgres, backup, tablespaces, dump);
+            }
+            slot.finish();
+        }
+    }
+
+    /** {@code pg_basebackup} writes several archives only as files. */
+    private static void copyThroughDisk(
+            Postgres postgres, Program backup, List<String> tablespaces, Dump dump)
+            throws IOException {
+        JobMonitor monitor = dump.monitor();
+        try (ScratchFolder folder =
+                        new ScratchFolder(
+                                postgres.server(), postgres.programs("sh").getLast(), monitor);
+                Running copying = backup.and("--pgdata=" + folder.path()).start(monitor)) {
+            monitor.say("tablespaces", "the server is copied to " + folder.path() + " first");
+            while (copying.isAlive()) {
+                folder.requireSpace(0);
+                Logs.pause(POLL, monitor);
+            }
+            copying.finish();
+            Program cat = postgres.programs("cat").getLast().in(folder.path());
+            dump.add(BASE_WITH_TABLESPACES, cat.and(BASE));
+            for (String tablespace : tablespaces) {
+                dump.add(tablespace, cat.and(tablespace));
+            }
+        }
+    }
+
+    private static void addWal(Postgres postgres, Path archive, String position, Dump logs)
+            throws IOException {
+        JobMonitor monitor = logs.monitor();
+        String[] now =
+                postgres.sql(
+                                monitor,
+                                COMMIT
+                                        + "SELECT system_identifier, pg_walfile_name(pg_switch_wal()), bytes_per_wal_segment FROM pg_control_system(), pg_control_init()")
+                        .split("\\|", -1);
+        String last = now[1];
+        long segmentBytes = Long.parseLong(now[2]);
+        if (!position.matches(now[0] + "," + last.substring(0, 8) + "[0-9A-F]{16}")) {
+            throw new JobFailed("that one was of another server, or of another timeline");
+        }
+        for (int i = 0; archive.resolve(last).toFile().length() != segmentBytes; i++) {
+            if (i == ARCHIVE_POLLS) {
+                throw new JobFailed(
+                        "the server does not archive its WAL to " + archive + ", uncompressed");
+            }
+            Logs.pause(POLL, monitor);
+        }
+        long perId = (1L << 32) / segmentBytes;
+        for (long n = number(position.split(",", -1)[1], perId); n <= number(last, perId); n++) {
+            String name = "%s%08X%08X".formatted(last.substring(0, 8), n / perId, n % perId);
+            if (archive.resolve(name).toFile().length() != segmentBytes) {
+                throw new JobFailed(
+                        archive
+                                + " lacks the segment "
+                                + name
+                                + ". Keep WAL there until the next backup");
+            }
+            try (InputStream in =
+                    Files.newInputStream(archive.resolve(name), LinkOption.NOFOLLOW_LINKS)) {
+                logs.add(name, in);
+            }
+        }
+    }
+
+    private static long number(String segment, long perId) {
+        return Long.parseLong(segment, 8, 16, 16) * perId + Long.parseLong(segment, 16, 24, 16);
+    }
+}

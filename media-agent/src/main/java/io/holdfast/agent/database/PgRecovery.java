@@ -1,0 +1,130 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.Program;
+import io.holdfast.agent.stream.Running;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Lets a private server replay the WAL of a restored data folder, and stops it again. */
+final class PgRecovery {
+    private static final Duration POLL = Duration.ofMillis(200);
+
+    /** The private server talks to nobody, whatever the folder's own settings say. */
+    private static final List<String> PRIVATE =
+            List.of(
+                    "config_file=/dev/null",
+                    "listen_addresses=",
+                    "port=5432",
+                    "ssl=off",
+                    "hot_standby=off",
+                    "archive_mode=off",
+                    "logging_collector=off",
+                    "max_prepared_transactions=1000");
+
+    private final Server server;
+    private final Path folder;
+    private final PgVersion version;
+    private final JobMonitor monitor;
+
+    PgRecovery(Server server, Path folder, PgVersion version, JobMonitor monitor) {
+        this.server = server;
+        this.folder = folder;
+        this.version = version;
+        this.monitor = monitor;
+    }
+
+    /** The server program. Only the major version that wrote a data folder can open it. */
+    static Program serverProgram(Server server, PgVersion version, JobMonitor monitor)
+            throws IOException {
+        Program postgres = PgPrograms.best(server, "postgres", version);
+        String found;
+        try {
+            PgVersion installed = PgVersion.of(postgres, monitor);
+            if (installed.equals(version)) {
+                return postgres;
+            }
+            found = "This client has " + installed;
+        } catch (JobFailed e) {
+            found = e.getMessage();
+        }
+        throw new JobFailed(
+                "This backup needs the server programs of PostgreSQL %s. Install them, or name their folder as 'programs' in %s. %s"
+                        .formatted(version, server.file(), found));
+    }
+
+    /** Recovers up to a moment, or else to the end of the base backup. */
+    void run(Optional<Instant> until, Restoring restoring) throws IOException {
+        String sockets = PgBaseMethod.run(server, monitor, "mktemp", "--directory");
+        restoring.atEnd(
+                "Folder " + sockets,
+                lasting -> PgBaseMethod.run(server, lasting, "rm", "--recursive", sockets));
+        List<String> settings = new ArrayList<>(PRIVATE);
+        settings.addAll(
+                List.of(
+                        "data_directory=" + folder,
+                        "hba_file=" + folder.resolve("pg_hba.conf"),
+                        "ident_file=" + folder.resolve("pg_ident.conf"),
+                        "unix_socket_directories=" + sockets));
+        if (version.atLeast(10)) {
+            settings.add("max_logical_replication_workers=0");
+        }
+        // Without a moment, all WAL is replayed: a standby's may end before any recovery target.
+        List<String> target =
+                new ArrayList<>(
+                        List.of(
+                                "restore_command=false",
+                                "recovery_target_inclusive=off",
+                                "recovery_target_action=promote"));
+        until.ifPresent(
+                time -> target.add("recovery_target_time=" + time.toString().replace("Z", "+00")));
+        // The server removes this file when it has recovered. Before 12, it holds the target.
+        Path signal = folder.resolve(version.atLeast(12) ? "recovery.signal" : "recovery.conf");
+        StringBuilder content = new StringBuilder();
+        if (version.atLeast(12)) {
+            settings.addAll(target);
+            settings.add("recovery_target_timeline=current");
+        } else {
+            target.forEach(setting -> content.append(setting.replace("=", "='")).append("'\n"));
+        }
+        PgBaseMethod.writer(server, signal).text(monitor, content.toString());
+        PgBaseMethod.run(
+                server, monitor, "rm", "--force", folder.resolve("standby.signal").toString());
+        try (Running postgres =
+                serverProgram(server, version, monitor)
+                        .and("-D", folder.toString())
+                        .and(settings.stream().map(setting -> "--" + setting).toList())
+                        .start(monitor)) {
+            while (Files.exists(signal) || !accepts(sockets)) {
+                if (!postgres.isAlive()) {
+                    postgres.finish();
+                    throw new JobFailed(
+                            "The server has stopped before it had recovered; the job's log says why");
+                }
+                Logs.pause(POLL, monitor);
+            }
+            PgPrograms.best(server, "pg_ctl", version)
+                    .and("stop", "--mode=fast", "-W", "-D", folder.toString())
+                    .text(monitor, "");
+            postgres.finish();
+        }
+    }
+
+    private boolean accepts(String sockets) throws IOException {
+        Program probe = PgPrograms.best(server, "pg_isready", version);
+        var _ = probe.file(); // a missing program must not count as "not yet"
+        try {
+            probe.and("--host=" + sockets, "--port=5432").text(monitor, "");
+            return true;
+        } catch (JobFailed notYet) {
+            return false;
+        }
+    }
+}

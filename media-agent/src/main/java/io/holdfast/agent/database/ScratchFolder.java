@@ -1,0 +1,55 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.files.Spare;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.Program;
+import io.holdfast.agent.stream.Running;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/** A temporary folder for large data. A shell removes it when its input ends, so it also goes when the agent dies. */
+final class ScratchFolder implements AutoCloseable {
+    /** The setting that names the parent folder. */
+    static final String SETTING = "scratch";
+
+    private static final String SCRIPT =
+            """
+            trap '' TERM INT HUP
+            folder=$(mktemp -d "$1/holdfast-scratch-XXXXXXXX") || exit
+            echo "$folder"
+            read -r _
+            rm -rf --one-file-system "$folder"
+            """;
+
+    private final Server server;
+    private final Running shell;
+    private final Path path;
+
+    /** @param sh the shell, as the user who is to own the folder */
+    ScratchFolder(Server server, Program sh, JobMonitor monitor) throws IOException {
+        this.server = server;
+        this.shell =
+                sh.and("-c", SCRIPT, "sh", server.get(SETTING).orElse("/var/tmp"))
+                        .start(Restoring.lasting(monitor));
+        this.path = Path.of(shell.line());
+    }
+
+    Path path() {
+        return path;
+    }
+
+    /** @throws JobFailed when so many more bytes would take the reserve of its disk */
+    void requireSpace(long bytes) throws IOException {
+        if (Spare.watch(path).isFull(bytes)) {
+            throw new JobFailed(
+                    "There is not enough free space in %s. Name a folder on a larger disk as '%s' in %s"
+                            .formatted(path.getParent(), SETTING, server.file()));
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        shell.finish();
+    }
+}
