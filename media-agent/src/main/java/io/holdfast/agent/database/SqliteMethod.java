@@ -9,6 +9,7 @@ import io.holdfast.agent.stream.Running;
 import io.holdfast.agent.stream.Stored;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.agent.wire.Errors;
+import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Identifier;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +18,10 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The method {@code sqlite:///PATH}: the database's own pages, copied while {@code sqlite3} holds a read transaction. No
@@ -31,6 +36,7 @@ import java.util.Objects;
 record SqliteMethod(String version, Path home) implements StreamMethod {
     private static final String DATABASE = "database";
     private static final String WAL = "-wal";
+    private static final Pattern VERSION = Pattern.compile("3\\.(\\d{1,4})[.\\d]*");
     private static final int WAL_HEADER = 32;
     private static final String PATIENCE = ".timeout 60000\n";
 
@@ -82,10 +88,11 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
     }
 
     private static Path file(Identifier identifier) {
-        if (!identifier.location().matches("(/[^/\\p{Cntrl}]+)+")) {
+        Optional<String> correction = DatabaseNames.correction("sqlite", identifier.location());
+        if (correction.isPresent()) {
             throw Errors.refused(
                     "Refused " + identifier + ": its location is no absolute path of a file",
-                    "Write it with three slashes: sqlite:///var/lib/app/app.db");
+                    correction.get());
         }
         return Path.of(identifier.location());
     }
@@ -98,6 +105,19 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
 
         Program sqlite() {
             return tool("sqlite3", "-batch", "-bail", "-init", "/dev/null");
+        }
+
+        /** With {@code -safe} where the version has it. What keeps a schema from running anything is {@code WARY}, which needs 3.31. */
+        Program safeSqlite(JobMonitor monitor) throws IOException {
+            Matcher version = VERSION.matcher(tool("sqlite3", "-version").text(monitor, ""));
+            int minor =
+                    version.lookingAt() ? Integer.parseInt(version.group(1)) : Integer.MAX_VALUE;
+            if (minor < 31) {
+                throw new JobFailed(
+                        "sqlite3 is version %s, and 3.31 or later is needed. Install one, and name its folder as 'programs' in %s"
+                                .formatted(version.group(), server.file()));
+            }
+            return minor < 37 ? sqlite() : sqlite().and("-safe");
         }
     }
 
@@ -124,7 +144,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
     private static void dump(Place place, Dump dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         String file = place.file().toString();
-        try (Running reader = place.sqlite().and("-safe", file).start(monitor)) {
+        try (Running reader = place.safeSqlite(monitor).and(file).start(monitor)) {
             reader.tell(WARY);
             var _ = reader.line();
             reader.tell(PATIENCE + "BEGIN; SELECT count(*) FROM sqlite_master;\n");
@@ -168,6 +188,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
             }
         }
         var _ = stored.size(DATABASE);
+        Program sqlite = place.safeSqlite(monitor);
         if (stored.dryRun()) {
             return Restoring.told(stored, exists, what);
         }
@@ -188,7 +209,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                             place.tool("dd", "of=" + fresh + suffix, "bs=1M", "status=none"));
                 }
             }
-            Program opened = place.sqlite().and("-safe", fresh);
+            Program opened = sqlite.and(fresh);
             opened.text(monitor, WARY + "PRAGMA wal_checkpoint(TRUNCATE);\n");
             if (stored.foreign()) {
                 monitor.say(
@@ -198,13 +219,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                 check(opened, monitor);
             }
             if (exists) {
-                // SQLite's own copy is one transaction, and programs that have the file open go on.
-                place.sqlite()
-                        .and(file)
-                        .in(folder)
-                        .text(
-                                monitor,
-                                WARY + PATIENCE + ".restore " + restoring.name("new") + "\n");
+                replace(place, folder, restoring, monitor);
             } else {
                 String mode =
                         stored.note("mode")
@@ -217,6 +232,54 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
             }
             return Restoring.told(stored, exists, what);
         }
+    }
+
+    private static void replace(Place place, Path folder, Restoring restoring, JobMonitor monitor)
+            throws IOException {
+        try {
+            // SQLite's own copy is one transaction, and programs that have the file open go on.
+            place.sqlite()
+                    .and(place.file().toString())
+                    .in(folder)
+                    .text(monitor, WARY + PATIENCE + ".restore " + restoring.name("new") + "\n");
+        } catch (JobFailed e) {
+            if (!String.valueOf(e.getMessage())
+                    .matches("(?s).*(not a database|malformed|unsupported file format).*")) {
+                throw e;
+            }
+            replaceFile(place, folder, restoring);
+            monitor.warn(
+                    place.file()
+                            + " was too damaged to be opened, so it is a new file now. Restart the programs that use it");
+        }
+    }
+
+    private static void replaceFile(Place place, Path folder, Restoring restoring)
+            throws IOException {
+        JobMonitor lasting = restoring.lasting();
+        String file = place.file().toString();
+        String fresh = folder.resolve(restoring.name("new")).toString();
+        String old = folder.resolve(restoring.name("old")).toString();
+        place.tool("chown", "--reference=" + file, fresh).text(lasting, "");
+        place.tool("chmod", "--reference=" + file, fresh).text(lasting, "");
+        place.tool("sync", fresh).text(lasting, "");
+        // The old file's logs would be played into the new one.
+        List<String> logs =
+                Stream.of(WAL, "-shm", "-journal")
+                        .filter(log -> Files.exists(Path.of(file + log)))
+                        .toList();
+        for (String log : logs) {
+            place.tool("mv", "-T", file + log, old + log).text(lasting, "");
+            restoring.unlessDone(
+                    old + log,
+                    _ -> place.tool("mv", "-T", old + log, file + log).text(lasting, ""));
+        }
+        place.tool("mv", "-T", fresh, file).text(lasting, "");
+        restoring.done();
+        logs.forEach(log ->
+                restoring.atEnd(
+                        old + log, _ -> place.tool("rm", "-f", old + log).text(lasting, "")));
+        place.tool("sync", folder.toString()).text(lasting, "");
     }
 
     /**

@@ -56,7 +56,19 @@ abstract class DatabaseServers {
                         .replace("$PORT", "" + port));
     }
 
+    /** The folder with the programs of a package that the system does not have. */
+    static String programsOf(String name) {
+        return System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test")
+                + "/"
+                + name
+                + "/bin";
+    }
+
     static void startMariaDb() throws IOException {
+        startMariaDb("");
+    }
+
+    static void startMariaDb(String options) throws IOException {
         hasMariaDb = true;
         client.sh(
                 """
@@ -64,10 +76,11 @@ abstract class DatabaseServers {
                 small='--no-defaults --user=mysql --innodb-log-file-size=16M --innodb-flush-log-at-trx-commit=0'
                 mariadb-install-db $small --datadir=$PWD/maria --skip-test-db >/dev/null
                 mariadbd $small --datadir=$PWD/maria --socket=$PWD/maria.sock --skip-networking --log-bin=bin \\
-                    --binlog-format=ROW --gtid-strict-mode --log-bin-trust-function-creators >maria.log 2>&1 &
+                    --binlog-format=ROW --gtid-strict-mode --log-bin-trust-function-creators %s >maria.log 2>&1 &
                 until mariadb-admin --no-defaults -S maria.sock ping >/dev/null 2>&1; do kill -0 $!; sleep 0.2; done
                 echo "socket = $PWD/maria.sock" | tee agent/databases/mysql.conf > agent/databases/mariadb.conf
-                """);
+                """
+                        .formatted(options));
     }
 
     @AfterAll
