@@ -51,7 +51,8 @@ record Binlogs(MariaDb server, Path folder) {
                     "/\\*M?!100001 SET @@session\\.(gtid_seq_no|gtid_domain_id|server_id)=");
 
     /** The logs, where they can be played again; else the job's log says why not. */
-    static Optional<Binlogs> of(MariaDb server, JobMonitor monitor) throws IOException {
+    static Optional<Binlogs> of(MariaDb server, String database, JobMonitor monitor)
+            throws IOException {
         if (server.server().get("logs").filter("no"::equals).isPresent()) {
             return Optional.empty();
         }
@@ -69,7 +70,11 @@ record Binlogs(MariaDb server, Path folder) {
             } else if (folder == null || !Files.isReadable(folder)) {
                 why = "this agent cannot read " + folder;
             } else {
-                return Optional.of(new Binlogs(server, folder));
+                Optional<String> problem = BinlogCoverage.problem(server, database, monitor);
+                if (problem.isEmpty()) {
+                    return Optional.of(new Binlogs(server, folder));
+                }
+                why = problem.get();
             }
         }
         monitor.say("logs", "none are kept: " + why);
@@ -111,6 +116,7 @@ record Binlogs(MariaDb server, Path folder) {
         if (!from.matches() || !birth(from.group(1)).equals(from.group(3))) {
             throw new JobFailed("that one was of another server, or its logs were reset");
         }
+        BinlogCoverage.requireNoGap(server, logs);
         List<String[]> files =
                 server.sql(logs.monitor(), "", "SHOW BINARY LOGS")
                         .lines()
@@ -170,6 +176,11 @@ record Binlogs(MariaDb server, Path folder) {
             }
         }
         surveyed.removeIf(BinlogUntil.Log::isEmpty);
+        if (surveyed.isEmpty()) {
+            monitor.say(
+                    "logs",
+                    "they hold no change of this database between the earlier dump and " + until);
+        }
         server.sql(
                 monitor, "", "GRANT SUPER, SET USER, BINLOG REPLAY ON *.* TO " + guest.account());
         Program decoder =

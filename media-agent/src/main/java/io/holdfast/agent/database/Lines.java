@@ -1,6 +1,7 @@
 package io.holdfast.agent.database;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.agent.stream.Blocks;
 import java.io.IOException;
@@ -32,6 +33,16 @@ final class Lines extends Blocks {
     Lines(InputStream in, Filter filter) {
         this.in = in;
         this.filter = filter;
+    }
+
+    /** A text's UTF-8 bytes, one in each char. Statements travel in this <em>raw</em> form, because they can be in any character set. */
+    static String raw(String text) {
+        return new String(text.getBytes(UTF_8), ISO_8859_1);
+    }
+
+    /** The reverse of {@link #raw}. */
+    static String text(String raw) {
+        return new String(raw.getBytes(ISO_8859_1), UTF_8);
     }
 
     @Override

@@ -7,10 +7,13 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.Program;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * A MariaDB or MySQL server, and its programs as they reach it. With no settings that is the local one, as the agent's user.
@@ -26,6 +29,8 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
 
     /** A short row takes twenty times its bytes in memory. */
     private static final int MOST_ROWS = 250_000;
+
+    private static final Pattern DENIED = Pattern.compile("ERROR (1044|1142|1143|1227) ");
 
     private Program program(String name) {
         // A my.cnf might say 'force', and so go on after an error.
@@ -130,7 +135,47 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
                 .toList();
     }
 
-    private static String inGrant(String database) {
+    /** The tables and sequences of a database, damaged ones included. */
+    List<String> tables(JobMonitor monitor, String database) throws IOException {
+        return names(
+                monitor,
+                database,
+                "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type <> 'VIEW'");
+    }
+
+    String collation(JobMonitor monitor, String database) throws IOException {
+        return sql(monitor, database, "SELECT @@collation_database");
+    }
+
+    /** As {@link #sql}; empty, and nothing in the job's log, where the user lacks a privilege for it. */
+    Optional<String> ifPermitted(String statement) throws IOException {
+        JobMonitor quiet = new JobMonitor((_, _, _) -> {});
+        quiet.allowSilence(Duration.ofMinutes(5));
+        try {
+            return Optional.of(sql(quiet, "", statement));
+        } catch (JobFailed e) {
+            if (DENIED.matcher(String.valueOf(e.getMessage())).find()) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    /** The quoted accounts with SELECT and EXECUTE on a database; none where this user may not ask. */
+    List<String> readers(JobMonitor monitor, String database) throws IOException {
+        String query =
+                """
+                SELECT DISTINCT HEX(CONCAT(user, '@', host)) FROM mysql.db d JOIN mysql.user USING (user, host)
+                WHERE d.select_priv = 'Y' AND d.execute_priv = 'Y' AND user NOT IN ('', 'PUBLIC') AND _utf8 x'%s' LIKE d.db\
+                """
+                        .formatted(HexFormat.of().formatHex(database.getBytes(UTF_8)));
+        return ifPermitted(query).isEmpty()
+                ? List.of()
+                : names(monitor, "", query).stream().map(MariaDb::quotedAccount).toList();
+    }
+
+    /** A name of Holdfast's own, as the pattern of a grant. */
+    static String inGrant(String database) {
         return quoted(database).replace("_", "\\_");
     }
 
@@ -165,6 +210,21 @@ record MariaDb(Server server, boolean isMySql, String guest, String password) {
     /** A name in a statement. */
     static String quoted(String name) {
         return '`' + name.replace("`", "``") + '`';
+    }
+
+    /** The reverse of {@link #quoted}, also for ANSI quotes. A bare name stays. */
+    static String unquoted(String name) {
+        String quote = name.substring(0, 1);
+        return "`\"".contains(quote)
+                ? name.substring(1, name.length() - 1).replace(quote + quote, quote)
+                : name;
+    }
+
+    /** {@code user@host} in a statement. A role has no host. */
+    static String quotedAccount(String account) {
+        int at = account.lastIndexOf('@');
+        String host = account.substring(at + 1);
+        return quoted(account.substring(0, at)) + (host.isEmpty() ? "" : "@" + quoted(host));
     }
 
     /** Without the password. */

@@ -86,12 +86,13 @@ public final class MariaDbEvents implements Lines.Filter {
             return "";
         }
         passing = !ends;
-        String statement = changed(held.toString());
+        String statement = changed(held.toString(), change);
         held.setLength(0);
         return statement;
     }
 
-    private String changed(String statement) {
+    /** Changes one statement. */
+    static String changed(String statement, Change change) {
         Matcher head = HEAD.matcher(statement);
         if (!head.lookingAt()) {
             return statement;

@@ -1,15 +1,12 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.MariaDb.quoted;
-
-import io.holdfast.agent.database.MariaDbEvents.Change;
 import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.Dump;
-import io.holdfast.agent.stream.Stored;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.agent.wire.Errors;
+import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Letters;
 import java.io.BufferedInputStream;
@@ -27,8 +24,7 @@ import java.util.Optional;
  * @param home the agent's folder
  */
 record MariaDbMethod(String name, String version, Path home) implements StreamMethod {
-    private static final String DUMP = "dump.sql";
-    private static final String DATABASE = "[\\p{L}\\p{N}_$][\\p{L}\\p{N}_$ .-]{0,63}";
+    static final String DUMP = "dump.sql";
     private static final int HEAD_BYTES = 1 << 14;
 
     private static final String WITHOUT_TRANSACTIONS =
@@ -44,7 +40,8 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(List.of(Neighbours.SHARED), Server.CHOOSING)
+        return StreamMethod.restoring(
+                        List.of(Neighbours.SHARED, Restoring.SKIP_FAILED), Server.CHOOSING)
                 .and(List.of(), List.of(Logs.UNTIL));
     }
 
@@ -52,21 +49,34 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     public Dumping dump(Identifier input) {
         String database = database(input);
         return dump -> {
+            MariaDb server = server(input);
+            MariaDbBackupUser user = MariaDbBackupUser.of(server, database, dump.monitor());
             try {
-                dump(server(input), database, dump);
+                user.check(server, dump);
+                dump(server, database, dump);
             } catch (JobFailed e) {
-                throw withNextStep(e);
+                throw withNextStep(e, user);
             }
         };
     }
 
-    private static JobFailed withNextStep(JobFailed failure) {
+    private static JobFailed withNextStep(JobFailed failure, MariaDbBackupUser user) {
         String said = String.valueOf(failure.getMessage());
-        return said.contains("references invalid table") || said.contains("as a definer")
-                ? new JobFailed(
-                        said
-                                + ". No dump can be made while a view is broken: mend it with CREATE OR REPLACE VIEW, or drop it, and back up again")
-                : failure;
+        if (said.contains("references invalid table") || said.contains("as a definer")) {
+            return new JobFailed(
+                    said
+                            + ". No dump can be made while a view is broken: create its definer, mend it with CREATE OR REPLACE VIEW, or drop it, and back up again");
+        }
+        if (said.matches("(?s).*(Access denied|command denied|insuffici?ent privileges).*")) {
+            return new JobFailed(said + ". " + user.advice());
+        }
+        if (said.matches("(?s).*Error (2013|2026):.*when dumping table.*")) {
+            return new JobFailed(
+                    said
+                            + ". Unless the server or the session was stopped, the dump has waited too long for the backup storage or the network."
+                            + " To let it wait, run: SET GLOBAL net_write_timeout = 3600, and add that to the server's configuration");
+        }
+        return failure;
     }
 
     @Override
@@ -82,7 +92,9 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             stored.requireTrusted(Restoring.RUNS_AS_CODE);
             MariaDb server = server(output);
             Neighbours.requireNone(stored, output, server::databases);
-            return load(server, output, until, stored);
+            try (Restoring restoring = new Restoring(stored)) {
+                return new MariaDbRestore(server, output, stored, restoring).run(until);
+            }
         };
     }
 
@@ -91,10 +103,11 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     }
 
     private String database(Identifier identifier) {
-        if (!identifier.location().matches(DATABASE)) {
+        Optional<String> correction = DatabaseNames.correction(name, identifier.location());
+        if (correction.isPresent()) {
             throw Errors.refused(
                     "Refused " + identifier + ": its location is no name of a database",
-                    "Write " + name + "://NAME, of at most 64 letters, digits, spaces and '_$.-'");
+                    correction.get());
         }
         return identifier.location();
     }
@@ -102,8 +115,11 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     private static void dump(MariaDb server, String database, Dump dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         dump.note("name", database);
-        dump.note("collation", server.sql(monitor, database, "SELECT @@collation_database"));
-        Optional<Binlogs> logs = Binlogs.of(server, monitor);
+        dump.note("collation", server.collation(monitor, database));
+        Optional<Binlogs> logs = Binlogs.of(server, database, monitor);
+        if (logs.isPresent()) {
+            BinlogCoverage.note(server, dump);
+        }
         List<String> unsafe = server.names(monitor, database, WITHOUT_TRANSACTIONS);
         if (!unsafe.isEmpty()) {
             monitor.say(
@@ -132,7 +148,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             in.mark(HEAD_BYTES);
             String position = logs.isEmpty() ? "" : logs.get().position(in.readNBytes(HEAD_BYTES));
             in.reset();
-            dump.add(DUMP, in);
+            dump.add(DUMP, MariaDbPacketLimit.measured(in, dump));
             return position;
         }
     }
@@ -140,9 +156,11 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     private static InputStream statements(
             MariaDb server, String database, boolean locks, boolean hasLogs, JobMonitor monitor)
             throws IOException {
-        if (MariaDbTable.mayBeInexact(server, database, monitor)) {
+        // Without --single-transaction, --master-data locks all databases for the whole dump.
+        boolean wouldLockServer = locks && hasLogs;
+        if (wouldLockServer || MariaDbTable.mayBeInexact(server, database, monitor)) {
             List<MariaDbTable> tables = MariaDbTable.of(server, database, monitor);
-            if (tables.stream().anyMatch(MariaDbTable::isInexact)) {
+            if (wouldLockServer || tables.stream().anyMatch(MariaDbTable::isInexact)) {
                 return MariaDbRows.open(server, database, tables, locks, monitor);
             }
         }
@@ -159,74 +177,5 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                 .and(hasLogs ? List.of("--master-data=2") : List.of())
                 .and("--", database)
                 .output(monitor, InputStream.nullInputStream());
-    }
-
-    private static String load(
-            MariaDb server, Identifier output, Optional<Instant> until, Stored stored)
-            throws IOException {
-        String database = output.location();
-        JobMonitor monitor = stored.monitor();
-        String what = "Database " + database;
-        boolean exists = server.databases(monitor).contains(database);
-        Restoring.requireFree(stored, exists, what);
-        if (exists) {
-            MariaDbSwap.requireReplaceable(server, database, monitor);
-        }
-        Stored base = Logs.base(stored, until);
-        String collation = Restoring.word(base, "collation");
-        String original =
-                base.note("name")
-                        .filter(name -> name.matches(DATABASE))
-                        .orElseThrow(() -> new JobFailed("This backup is no dump of this method"));
-        String told =
-                Restoring.told(stored, exists, what)
-                        + until.map(moment -> " as it was before " + moment).orElse("");
-        if (stored.dryRun()) {
-            return told;
-        }
-        try (Restoring restoring = new Restoring(stored)) {
-            String fresh = restoring.name("new");
-            create(server, fresh, collation, restoring);
-            Neighbours.requireNone(stored, output, server::databases, fresh);
-            InputStream script =
-                    MariaDbScript.of(MariaDbEvents.inDump(base.open(DUMP), Change.PARK), original);
-            boolean renamed = !database.equals(original);
-            MariaDbCaveats caveats = new MariaDbCaveats(server, fresh, monitor);
-            server.client(fresh).run(monitor, script);
-            if (until.isPresent()) {
-                MariaDb guest = guest(server, fresh, restoring);
-                Binlogs.play(server, guest, base, original, fresh, until.get());
-                server.sql(monitor, "", "DROP USER " + guest.account());
-            }
-            String more = renamed ? caveats.disabledEvents() + caveats.codeThatNames(original) : "";
-            if (!exists) {
-                create(server, database, collation, restoring);
-            }
-            new MariaDbSwap(server, restoring)
-                    .replace(database, fresh, renamed ? Change.DISABLE : Change.WAKE, monitor);
-            return told + more;
-        }
-    }
-
-    private static void create(
-            MariaDb server, String database, String collation, Restoring restoring)
-            throws IOException {
-        server.sql(
-                restoring.lasting(),
-                "",
-                "CREATE DATABASE " + quoted(database) + " COLLATE '" + collation + "'");
-        restoring.unlessDone(
-                "Database " + database,
-                lasting -> server.sql(lasting, "", "DROP DATABASE " + quoted(database)));
-    }
-
-    private static MariaDb guest(MariaDb server, String database, Restoring restoring)
-            throws IOException {
-        MariaDb guest = server.as(restoring.name("guest"));
-        server.admit(guest, database, restoring.lasting());
-        restoring.unlessDone(
-                "User " + guest.account(),
-                lasting -> server.sql(lasting, "", "DROP USER IF EXISTS " + guest.account()));
-        return guest;
     }
 }

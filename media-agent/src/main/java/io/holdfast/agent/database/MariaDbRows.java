@@ -19,7 +19,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The dump of a database that has values which the dump program would change: FLOATs, or text in an old character set.
+ * The dump of a database that has values which the dump program would change: FLOATs, or text in an old character set; or for
+ * whose position in the binary log it would lock the whole server.
  * The dump program writes only the definitions here.
  *
  * <p>One session of the client program reads the rows of all tables, of one moment, and this stream makes
@@ -246,7 +247,8 @@ final class MariaDbRows extends Blocks {
         }
     }
 
-    private static int unescaped(int letter) {
+    /** The byte that the client prints as a backslash and this letter. */
+    static int unescaped(int letter) {
         return switch (letter) {
             case '0' -> 0;
             case 't' -> '\t';

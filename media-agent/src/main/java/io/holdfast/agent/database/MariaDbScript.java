@@ -1,8 +1,5 @@
 package io.holdfast.agent.database;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.InputStream;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -42,8 +39,10 @@ public final class MariaDbScript implements Lines.Filter {
 
     /** Finds a database's name before that of a table, in a line of {@link Lines}. */
     static Pattern qualifier(String database) {
-        String name = Pattern.quote(new String(database.getBytes(UTF_8), ISO_8859_1));
-        return Pattern.compile("(?<![\\w$.`'\"@-])(?:`" + name + "`|" + name + ")\\.");
+        String name = Lines.raw(database);
+        return Pattern.compile(
+                "(?<![\\w$.`'\"@-])(?:%s|\"%2$s\"|%2$s)\\."
+                        .formatted(Pattern.quote(MariaDb.quoted(name)), Pattern.quote(name)));
     }
 
     @Override

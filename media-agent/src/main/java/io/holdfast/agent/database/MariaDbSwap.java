@@ -2,37 +2,26 @@ package io.holdfast.agent.database;
 
 import static io.holdfast.agent.database.MariaDb.quoted;
 
+import com.google.common.collect.Maps;
+import io.holdfast.agent.database.MariaDbObject.Kind;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.stream.Program;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Puts one database in the place of another, which MariaDB cannot rename. Tables change places in one statement. Views,
- * triggers, routines and events, the <em>code</em>, cannot move: they are dropped before, and made again after. When a step
- * fails, the tables go back and the old code is made again.
+ * Puts the staging database in the place of the target; MariaDB cannot rename a database. Tables change places in one statement.
+ * {@linkplain MariaDbCode Code} cannot move between databases, so the new code is created after that. Old views are renamed out of
+ * the way, because a broken one could not be created again; other old code is dropped, and created again when a step fails.
  */
 final class MariaDbSwap {
-    /** A transaction that is open on the old tables holds up the swap no longer. */
-    private static final String PATIENCE = "SET lock_wait_timeout = 60, foreign_key_checks = 0; ";
-
-    private static final String TABLES =
-            "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type ";
-
-    private static final String CODE =
-            """
-            SELECT HEX('TRIGGER'), HEX(trigger_name) FROM information_schema.triggers WHERE trigger_schema = DATABASE()
-            UNION ALL SELECT HEX('VIEW'), HEX(table_name) FROM information_schema.views WHERE table_schema = DATABASE()
-            UNION ALL SELECT HEX('EVENT'), HEX(event_name) FROM information_schema.events WHERE event_schema = DATABASE()
-            UNION ALL SELECT HEX(routine_type), HEX(routine_name) FROM information_schema.routines WHERE routine_schema = DATABASE()\
-            """;
-
     /** Names are compared as bytes: two databases may differ in case alone. */
     private static final String KEYS_OF_OTHERS =
             """
@@ -45,11 +34,35 @@ final class MariaDbSwap {
     private final MariaDb server;
     private final Restoring restoring;
     private final JobMonitor lasting;
+    private final JobMonitor monitor;
+    private final String target;
+    private final String staging;
+    private final String old;
 
-    MariaDbSwap(MariaDb server, Restoring restoring) {
+    /** The renaming of a table or view; {@code from} and {@code to} are qualified and quoted. */
+    private record Move(String name, String from, String to) {
+        Move back() {
+            return new Move(name, to, from);
+        }
+
+        String clause() {
+            return from + " TO " + to;
+        }
+    }
+
+    MariaDbSwap(
+            MariaDb server,
+            Restoring restoring,
+            String target,
+            String staging,
+            JobMonitor monitor) {
         this.server = server;
         this.restoring = restoring;
         this.lasting = restoring.lasting();
+        this.monitor = monitor;
+        this.target = target;
+        this.staging = staging;
+        this.old = restoring.name("old");
     }
 
     /** Refuses a database to whose tables another one has foreign keys, for these would follow the old tables. */
@@ -64,121 +77,162 @@ final class MariaDbSwap {
         }
     }
 
-    /**
-     * Makes {@code target} what {@code fresh} is, ends the restore, and drops what is left of both.
-     *
-     * @param events what becomes of those that are parked in {@code fresh}
-     */
-    void replace(String target, String fresh, MariaDbEvents.Change events, JobMonitor monitor)
-            throws IOException {
-        requireReplaceable(server, target, monitor); // again: the load may have taken hours
-        byte[] newCode =
-                MariaDbEvents.inDump(new ByteArrayInputStream(code(fresh, monitor)), events)
-                        .readAllBytes();
-        byte[] oldCode;
-        try {
-            oldCode = code(target, monitor);
-        } catch (JobFailed e) {
-            throw new JobFailed(
-                    "Database %s stays as it is: it could not be put back if the restore failed. Restore under another name, or drop it. %s"
-                            .formatted(target, e.getMessage()));
+    /** Gives the target the staged tables and this code, ends the restore, and drops what is left of both databases. */
+    void replace(List<MariaDbDefinition> code, MariaDbFailures failures) throws IOException {
+        MariaDbCode live = new MariaDbCode(server, target, lasting);
+        List<MariaDbObject> dropped = new ArrayList<>(live.list());
+        MariaDbCode.Read oldCode = live.read(dropped);
+        List<MariaDbObject> oldViews =
+                dropped.stream().filter(one -> one.kind() == Kind.VIEW).toList();
+        dropped.removeAll(oldViews);
+        List<MariaDbDefinition> added = new ArrayList<>(code);
+        for (MariaDbDefinition one : oldCode.definitions()) {
+            // An unchanged routine stays, and so keeps the grants on it.
+            if ((one.kind() == Kind.FUNCTION || one.kind() == Kind.PROCEDURE)
+                    && added.remove(one)) {
+                dropped.remove(one.object());
+            }
         }
-        String old = restoring.name("old");
-        List<String> oldTables = tables(target, "<> 'VIEW'");
-        List<String> newTables = tables(fresh, "<> 'VIEW'");
-        List<List<String>> defaults = defaultsOfSequences(fresh);
-        String oldCollation = collation(target);
-        requireReplaceable(server, target, monitor); // and the dumps of the code minutes
-        dropCode(fresh);
+        List<Move> out = moves(target, old);
+        Set<String> damaged = unreadable(out);
+        List<MariaDbObject> viewsAside = new ArrayList<>();
+        for (MariaDbObject view : oldViews) {
+            String aside = old + "_" + viewsAside.size();
+            viewsAside.add(new MariaDbObject(Kind.VIEW, aside));
+            out.add(new Move(view.name(), in(target, view.name()), in(target, aside)));
+            if (oldCode.failures().containsKey(view)) {
+                damaged.add(view.name());
+            }
+        }
+        List<Move> in = moves(staging, target);
+        List<List<String>> defaults = defaultsOfSequences(staging);
+        MariaDbCode staged = new MariaDbCode(server, staging, monitor);
+        staged.drop(staged.list());
+        requireReplaceable(server, target, monitor); // again: the load may have taken hours
         monitor.checkCancelled();
 
         server.sql(lasting, "", "CREATE DATABASE " + old);
         restoring.unlessDone(
                 "Database " + old + ", with the tables that " + target + " had,",
-                _ -> dropEmpty(old));
+                _ -> dropOldIfEmpty());
         restoring.unlessDone(
-                "Database " + target + ", without its views, triggers and routines,",
-                _ -> {
-                    dropCode(target);
-                    load(target, target, oldCode, oldCollation);
-                });
-        dropCode(target);
-        rename(moves(oldTables, target, old), moves(newTables, fresh, target));
+                "Database " + target + ", without some of its triggers, routines or events,",
+                _ -> putBack(live, oldCode));
+        live.drop(dropped);
+        exchange(out, in, damaged);
+        pointAtOwnSequences(defaults);
+        adoptCollation();
         restoring.unlessDone(
                 "A part of the restore in " + target,
-                _ -> {
-                    dropCode(target);
-                    rename(moves(newTables, target, fresh), moves(oldTables, old, target));
-                });
-        pointAtOwnSequences(target, fresh, defaults);
-        load(target, fresh, newCode, collation(fresh));
+                _ -> live.drop(added.stream().map(MariaDbDefinition::object).toList()));
+        live.create(added, failures);
+
         restoring.done();
+        restoring.atEnd("Each replaced view, now " + old + "_N,", _ -> live.drop(viewsAside));
         restoring.atEnd(
-                "Database " + fresh, _ -> server.sql(lasting, "", "DROP DATABASE " + fresh));
+                "Database " + staging, _ -> server.sql(lasting, "", "DROP DATABASE " + staging));
         restoring.atEnd(
                 "The replaced database, now " + old + ",",
                 _ -> server.sql(lasting, "", "DROP DATABASE " + old));
     }
 
-    private List<String> tables(String database, String type) throws IOException {
-        return server.names(lasting, database, TABLES + type);
+    private static String in(String database, String table) {
+        return quoted(database) + "." + quoted(table);
     }
 
-    private String collation(String database) throws IOException {
-        return server.sql(lasting, database, "SELECT @@collation_database");
+    private List<Move> moves(String from, String to) throws IOException {
+        return server.tables(monitor, from).stream()
+                .map(table -> new Move(table, in(from, table), in(to, table)))
+                .collect(Collectors.toCollection(ArrayList::new));
     }
 
-    private void dropEmpty(String database) throws IOException {
-        if (!tables(database, "<> 'VIEW'").isEmpty()) {
+    private Set<String> unreadable(List<Move> tables) throws IOException {
+        return failing(tables, table -> "SELECT 1 FROM " + table.from() + " LIMIT 1").stream()
+                .map(Move::name)
+                .collect(Collectors.toCollection(HashSet::new));
+    }
+
+    private Set<Move> failing(List<Move> moves, Function<Move, String> statement)
+            throws IOException {
+        return new MariaDbBatch(server, target, lasting)
+                .each(moves, move -> Lines.raw(statement.apply(move)) + ";")
+                .failures()
+                .keySet();
+    }
+
+    /** Damaged tables come last, one by one: a table that the server can neither read nor rename must be dropped, which is final. */
+    private void exchange(List<Move> out, List<Move> in, Set<String> damaged) throws IOException {
+        Predicate<Move> late = move -> damaged.contains(move.name());
+        move(Stream.concat(out.stream(), in.stream()).filter(late.negate()).toList());
+        for (Move one : out.stream().filter(late).toList()) {
+            if (failing(List.of(one), move -> "RENAME TABLE " + move.clause()).isEmpty()) {
+                moveBackUnlessDone(List.of(one));
+            } else {
+                monitor.warn(
+                        "The replaced "
+                                + one.from()
+                                + " is too damaged to be set aside, and is dropped at once");
+                // Where the .frm file is damaged, the first DROP TABLE removes only that, and the
+                // second one the data.
+                new MariaDbCode(server, target, lasting)
+                        .drop(
+                                Stream.of(Kind.VIEW, Kind.TABLE, Kind.TABLE)
+                                        .map(kind -> new MariaDbObject(kind, one.name()))
+                                        .toList());
+            }
+        }
+        move(in.stream().filter(late).toList());
+    }
+
+    private void move(List<Move> moves) throws IOException {
+        if (!moves.isEmpty()) {
+            rename(moves.stream());
+            moveBackUnlessDone(moves);
+        }
+    }
+
+    private void moveBackUnlessDone(List<Move> moves) {
+        restoring.unlessDone(
+                "A part of the restore in " + target,
+                _ -> rename(moves.reversed().stream().map(Move::back)));
+    }
+
+    private void rename(Stream<Move> moves) throws IOException {
+        change("RENAME TABLE " + moves.map(Move::clause).collect(Collectors.joining(", ")));
+    }
+
+    private void change(String statements) throws IOException {
+        server.sql(lasting, target, MariaDbBatch.SESSION + statements);
+    }
+
+    private void adoptCollation() throws IOException {
+        String was = server.collation(lasting, target);
+        change("ALTER DATABASE COLLATE '" + server.collation(lasting, staging) + "'");
+        restoring.unlessDone(
+                "The backup's collation in " + target,
+                _ -> change("ALTER DATABASE COLLATE '" + was + "'"));
+    }
+
+    /** Creates what is missing of the old code. */
+    private void putBack(MariaDbCode live, MariaDbCode.Read oldCode) throws IOException {
+        Set<MariaDbObject> present = Set.copyOf(live.list());
+        MariaDbFailures lost = new MariaDbFailures(target, true);
+        lost.add(Maps.filterKeys(oldCode.failures(), object -> !present.contains(object)));
+        live.create(
+                oldCode.definitions().stream()
+                        .filter(one -> !present.contains(one.object()))
+                        .toList(),
+                lost);
+        if (!lost.objects().isEmpty()) {
+            throw new JobFailed("cannot create " + Names.some(lost.described()));
+        }
+    }
+
+    private void dropOldIfEmpty() throws IOException {
+        if (!server.tables(lasting, old).isEmpty()) {
             throw new JobFailed("they could not be moved back");
         }
-        server.sql(lasting, "", "DROP DATABASE " + database);
-    }
-
-    /** Routines first: a view may call one. Events last: they may start at once. */
-    private byte[] code(String database, JobMonitor monitor) throws IOException {
-        Program dumper = server.dumper().and("--no-data", "--skip-lock-tables");
-        ByteArrayOutputStream code = new ByteArrayOutputStream();
-        code.write(
-                dumper.and("--no-create-info", "--routines", "--triggers", "--", database)
-                        .bytes(monitor, ""));
-        List<String> views = tables(database, "= 'VIEW'");
-        if (!views.isEmpty()) {
-            code.write(dumper.and("--skip-triggers", "--", database).and(views).bytes(monitor, ""));
-        }
-        code.write(
-                dumper.and("--no-create-info", "--skip-triggers", "--events", "--", database)
-                        .bytes(monitor, ""));
-        return code.toByteArray();
-    }
-
-    private void load(String database, String madeOf, byte[] code, String collation)
-            throws IOException {
-        server.sql(lasting, database, "ALTER DATABASE COLLATE '" + collation + "'");
-        server.client(database)
-                .run(lasting, MariaDbScript.of(new ByteArrayInputStream(code), madeOf));
-    }
-
-    private void dropCode(String database) throws IOException {
-        StringBuilder drops = new StringBuilder(PATIENCE);
-        for (List<String> one : server.rows(lasting, database, CODE)) {
-            drops.append("DROP %s IF EXISTS %s; ".formatted(one.getFirst(), quoted(one.getLast())));
-        }
-        server.sql(lasting, database, drops + "DO 0");
-    }
-
-    private static Stream<String> moves(List<String> tables, String from, String to) {
-        return tables.stream()
-                .map(table ->
-                        "%s.%s TO %s.%s"
-                                .formatted(quoted(from), quoted(table), quoted(to), quoted(table)));
-    }
-
-    private void rename(Stream<String> first, Stream<String> then) throws IOException {
-        String moves = Stream.concat(first, then).collect(Collectors.joining(", "));
-        if (!moves.isEmpty()) {
-            server.sql(lasting, "", PATIENCE + "RENAME TABLE " + moves);
-        }
+        server.sql(lasting, "", "DROP DATABASE " + old);
     }
 
     /** Table, column and default of each column that takes its values from a sequence. */
@@ -194,28 +248,26 @@ final class MariaDbSwap {
     }
 
     /** A table that has moved still names its sequences at their old place, and cannot be opened unless they are there. */
-    private void pointAtOwnSequences(String target, String fresh, List<List<String>> defaults)
-            throws IOException {
+    private void pointAtOwnSequences(List<List<String>> defaults) throws IOException {
         if (defaults.isEmpty()) {
             return;
         }
-        List<String> sequences = tables(target, "= 'SEQUENCE'");
+        List<String> sequences =
+                server.names(
+                        lasting,
+                        target,
+                        "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'SEQUENCE'");
         List<String> steps = new ArrayList<>();
-        sequences.forEach(name -> steps.add("CREATE SEQUENCE " + fresh + "." + quoted(name)));
+        sequences.forEach(name -> steps.add("CREATE SEQUENCE " + staging + "." + quoted(name)));
         for (List<String> column : defaults) {
             steps.add(
                     "ALTER TABLE %s ALTER %s SET DEFAULT (%s)"
                             .formatted(
                                     quoted(column.get(0)),
                                     quoted(column.get(1)),
-                                    column.get(2).replace(quoted(fresh) + ".", "")));
+                                    column.get(2).replace(quoted(staging) + ".", "")));
         }
-        sequences.forEach(name -> steps.add("DROP SEQUENCE " + fresh + "." + quoted(name)));
-        server.sql(
-                lasting,
-                target,
-                PATIENCE
-                        + "SET system_versioning_alter_history = KEEP; "
-                        + String.join("; ", steps));
+        sequences.forEach(name -> steps.add("DROP SEQUENCE " + staging + "." + quoted(name)));
+        change("SET system_versioning_alter_history = KEEP; " + String.join("; ", steps));
     }
 }

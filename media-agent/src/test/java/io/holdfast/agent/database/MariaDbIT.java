@@ -89,16 +89,21 @@ class MariaDbIT extends DatabaseServers {
                 .contains("nonsense");
         assertThat(whole("live")).isEqualTo(is);
 
+        maria(
+                "live",
+                "CREATE TABLE gone (x INT); CREATE VIEW broken AS SELECT x FROM gone; DROP TABLE gone");
         // The tables have changed places when the code is found not to load.
         client.program(
-                "flaky/mariadb-dump",
-                "/usr/bin/mariadb-dump \"$@\"; case \"$*\" in *holdfast_new*) echo 'nonsense;'; esac");
+                "flaky/mariadb",
+                "case \"$*\" in *--database=live*) sed 's/CREATE OR REPLACE ALGORITHM/nonsense/';; *) cat; esac | /usr/bin/mariadb \"$@\"");
         client.sh(
                 "(cat agent/databases/mariadb.conf; echo programs = $PWD/flaky) > agent/databases/mariadb@flaky.conf");
         assertThat(failed(client.restore(good, "mariadb://live?server:flaky", Client::overwrite)))
                 .contains("nonsense");
         assertThat(whole("live")).isEqualTo(is);
-        assertThat(maria("live", "SHOW TABLES")).contains("later");
+        assertThat(maria("live", "SHOW TABLES"))
+                .contains("later", "broken")
+                .doesNotContain("holdfast");
         assertNothingIsLeft();
 
         complete(client.restore(good, "mariadb://live", Client::overwrite));
@@ -283,8 +288,8 @@ class MariaDbIT extends DatabaseServers {
         String was = maria("ev", events);
         // Each database that a restore builds lives long enough for an event to fire.
         client.program(
-                "slow/mariadb-dump",
-                "case \"$*\" in *--routines*holdfast_new*) sleep 2; esac; exec /usr/bin/mariadb-dump \"$@\"");
+                "slow/mariadb",
+                "/usr/bin/mariadb \"$@\" || exit; case \"$*\" in *holdfast_guest*|*--force=0*) sleep 1.1; esac");
         client.sh(
                 "(cat agent/databases/mariadb.conf; echo programs = $PWD/slow) > agent/databases/mariadb@slow.conf");
         maria("", "SET GLOBAL event_scheduler = ON");
@@ -294,17 +299,19 @@ class MariaDbIT extends DatabaseServers {
             assertThat(copy.getMessage())
                     .contains(
                             "events are disabled: a DO, c, comment, off.",
-                            "it: event a DO, event c, event comment, routine p, trigger tr, view v.");
+                            "it: event a DO, event c, event comment, routine p, trigger tr.");
+            assertThat(maria("ev_test", "SHOW CREATE VIEW v"))
+                    .contains("`ev_test`.`n`")
+                    .doesNotContain("`ev`");
             assertThat(copy.getState()).isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
             assertThat(maria("ev_test", events)).isEqualTo(was.replace("ENABLED", "DISABLED"));
             assertThat(maria("ev", "SELECT DISTINCT x FROM n")).isEqualTo("ev");
         } finally {
             maria("", "SET GLOBAL event_scheduler = OFF");
         }
-        assertThat(
-                        client.restore(second, "mariadb://ev?until:" + moment, Client::overwrite)
-                                .outcome
-                                .getMessage())
+        var inPlace = client.restore(second, "mariadb://ev?until:" + moment, Client::overwrite);
+        assertThat(inPlace.log.toString()).contains("removed their definer: comment.");
+        assertThat(inPlace.outcome.getMessage())
                 .isEqualTo("Database ev is replaced as it was before " + moment);
         assertThat(maria("ev", events)).isEqualTo(was).contains("c\tENABLED", "off\tDISABLED");
     }

@@ -1,0 +1,80 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.database.MariaDbObject.Kind;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * What creates a view, routine, trigger or event again.
+ *
+ * @param settings assignments of the session variables that the object remembers
+ * @param databaseCollation the database's collation when the object was created; empty for a view
+ * @param create the {@linkplain Lines#raw raw} statement
+ */
+record MariaDbDefinition(
+        MariaDbObject object, String settings, String databaseCollation, String create) {
+    private static final Pattern ESCAPE = Pattern.compile("\\\\(.)");
+
+    static MariaDbDefinition ofView(String name, String charset, String collation, String create) {
+        return new MariaDbDefinition(
+                new MariaDbObject(Kind.VIEW, name),
+                settings("", "+00:00", charset, collation),
+                "",
+                create);
+    }
+
+    /** Parses a row of {@code SHOW CREATE}; empty where the server hides the statement from this user. */
+    static Optional<MariaDbDefinition> parse(MariaDbObject object, String row) {
+        Iterator<String> columns =
+                Stream.of(row.split("\t", -1)).skip(1).map(MariaDbDefinition::unescape).iterator();
+        boolean view = object.kind() == Kind.VIEW;
+        String mode = view ? "" : columns.next();
+        String zone = object.kind() == Kind.EVENT ? columns.next() : "+00:00";
+        String create = columns.next();
+        String settings = settings(mode, zone, columns.next(), columns.next());
+        return create.equals("NULL")
+                ? Optional.empty()
+                : Optional.of(
+                        new MariaDbDefinition(
+                                object, settings, view ? "" : columns.next(), create));
+    }
+
+    private static String settings(String mode, String zone, String charset, String collation) {
+        return "sql_mode = '%s', time_zone = '%s', character_set_client = '%s', collation_connection = '%s'"
+                .formatted(mode, zone, charset, collation);
+    }
+
+    private static String unescape(String column) {
+        return ESCAPE.matcher(column)
+                .replaceAll(escape ->
+                        Matcher.quoteReplacement(
+                                Character.toString(
+                                        MariaDbRows.unescaped(escape.group(1).charAt(0)))));
+    }
+
+    Kind kind() {
+        return object.kind();
+    }
+
+    MariaDbDefinition edited(UnaryOperator<String> edit) {
+        return new MariaDbDefinition(object, settings, databaseCollation, edit.apply(create));
+    }
+
+    /** The client script that creates the object in a database, and leaves that with its {@code collation}. */
+    String script(String collation) {
+        // Random, so that no body contains it. The client takes at most 15 characters.
+        String delimiter = "~" + UUID.randomUUID().toString().substring(24);
+        String script =
+                "SET %s;\nDELIMITER %s\n%s\n%2$s\nDELIMITER ;"
+                        .formatted(settings, delimiter, create);
+        return databaseCollation.isEmpty() || databaseCollation.equals(collation)
+                ? script
+                : "ALTER DATABASE COLLATE '%s';\n%s\nALTER DATABASE COLLATE '%s';"
+                        .formatted(databaseCollation, script, collation);
+    }
+}

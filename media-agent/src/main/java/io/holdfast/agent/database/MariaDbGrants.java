@@ -1,0 +1,105 @@
+package io.holdfast.agent.database;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The privileges of a session and its active roles, from the output of {@code SHOW GRANTS}. */
+final class MariaDbGrants {
+    private static final Pattern LINE =
+            Pattern.compile(
+                    "(GRANT|REVOKE) (.+?) ON (\\*|NAME)\\.(\\*|NAME) (?:TO|FROM) (NAME|\\S+)"
+                            .replace("NAME", "`(?:[^`]|``)*+`"));
+    private static final Pattern LIKE_PART = Pattern.compile("\\\\?(.)");
+    private static final String ANY = "*";
+
+    /** Database and table are quoted, or {@link #ANY}. */
+    private record Grant(Set<String> privileges, String database, String table, String grantee) {
+        boolean has(String privilege) {
+            return privileges.contains(privilege) || privileges.contains("ALL PRIVILEGES");
+        }
+    }
+
+    private final List<Grant> grants = new ArrayList<>();
+    private final List<Grant> revokes = new ArrayList<>();
+
+    MariaDbGrants(String shown) {
+        for (String line : shown.lines().toList()) {
+            Matcher parts = LINE.matcher(line);
+            if (parts.lookingAt()) {
+                (parts.group(1).equals("GRANT") ? grants : revokes)
+                        .add(
+                                new Grant(
+                                        new HashSet<>(List.of(parts.group(2).split(", ?", -1))),
+                                        parts.group(3),
+                                        parts.group(4),
+                                        parts.group(5)));
+            }
+        }
+    }
+
+    /** Whether the privilege is global, and not partially revoked for the database. */
+    boolean global(String privilege, String database) {
+        return on(grants, ANY, ANY).anyMatch(grant -> grant.has(privilege))
+                && on(revokes, MariaDb.quoted(database), ANY)
+                        .noneMatch(grant -> grant.has(privilege));
+    }
+
+    /** Of a grantee's patterns that match, the server applies only one: the name itself, or else any, as far as we can tell. */
+    boolean onDatabase(String privilege, String database) {
+        Map<String, Boolean> byPattern = new HashMap<>();
+        Map<String, Boolean> byName = new HashMap<>();
+        for (Grant grant : grants) {
+            String pattern = MariaDb.unquoted(grant.database());
+            if (grant.table().equals(ANY)
+                    && !grant.database().equals(ANY)
+                    && like(database, pattern)) {
+                (pattern.replace("\\", "").equals(database) ? byName : byPattern)
+                        .merge(grant.grantee(), grant.has(privilege), Boolean::logicalAnd);
+            }
+        }
+        byPattern.putAll(byName);
+        return global(privilege, database) || byPattern.containsValue(true);
+    }
+
+    boolean onTable(String privilege, String database, String table) {
+        return onDatabase(privilege, database)
+                || on(grants, MariaDb.quoted(database), MariaDb.quoted(table))
+                        .anyMatch(grant -> grant.has(privilege));
+    }
+
+    /** The database as a new grant must spell it, so that it adds to the existing grant and is not shadowed by it. */
+    String spelling(String database) {
+        String quoted = MariaDb.quoted(database);
+        return grants.stream()
+                .filter(grant -> grant.table().equals(ANY))
+                .map(Grant::database)
+                .filter(pattern -> pattern.replace("\\", "").equals(quoted))
+                .findFirst()
+                .orElse(quoted.replace("%", "\\%"));
+    }
+
+    private static Stream<Grant> on(List<Grant> all, String database, String table) {
+        return all.stream()
+                .filter(grant -> grant.database().equals(database) && grant.table().equals(table));
+    }
+
+    private static boolean like(String name, String pattern) {
+        return name.matches(
+                LIKE_PART
+                        .matcher(pattern)
+                        .replaceAll(part ->
+                                switch (part.group()) {
+                                    case "%" -> ".*";
+                                    case "_" -> ".";
+                                    default ->
+                                            Matcher.quoteReplacement(Pattern.quote(part.group(1)));
+                                }));
+    }
+}

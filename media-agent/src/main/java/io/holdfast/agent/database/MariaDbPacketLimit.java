@@ -1,0 +1,92 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.Blocks;
+import io.holdfast.agent.stream.Dump;
+import io.holdfast.agent.stream.Stored;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Optional;
+
+/**
+ * The server's limit for one statement, {@code max_allowed_packet}. A dump holds blobs as hex, so a row that a server accepted can
+ * be too long for the same server. A backup notes its longest line, and a restore raises the limit while it runs.
+ */
+final class MariaDbPacketLimit {
+    private static final long HIGHEST = 1L << 30;
+    private static final String SET = "SET GLOBAL max_allowed_packet = ";
+    static final String RAISE = SET + HIGHEST;
+
+    private static final String NOTE = "longest-line";
+
+    /** Room for the protocol's own bytes. */
+    private static final int MARGIN = 1024;
+
+    private MariaDbPacketLimit() {}
+
+    /** Passes a dump through, and notes its longest line at its end. */
+    static InputStream measured(InputStream in, Dump dump) {
+        return new Blocks() {
+            private long length;
+            private long longest;
+
+            @Override
+            protected byte[] next() throws IOException {
+                byte[] block = in.readNBytes(1 << 16);
+                for (byte b : block) {
+                    length = b == '\n' ? 0 : length + 1;
+                    longest = Math.max(longest, length);
+                }
+                if (block.length == 0) {
+                    note(longest, dump);
+                }
+                return block;
+            }
+        };
+    }
+
+    private static void note(long longest, Dump dump) {
+        dump.note(NOTE, Long.toString(longest));
+        if (longest + MARGIN > HIGHEST) {
+            dump.monitor()
+                    .warn(
+                            "This dump can be restored only as files: one row takes more than 1 GiB in it, which no server loads. Store that value in parts");
+        }
+    }
+
+    /**
+     * Raises the limit until the restore ends, where the dump may need that. A dry run only checks that it could.
+     *
+     * @param size of the dump, which bounds the lines of a dump from 0.2: that has no note
+     * @param playsLogs whether binary logs follow, whose longest statement is unknown
+     */
+    static void prepare(
+            MariaDb server, Stored dump, long size, boolean playsLogs, Restoring restoring)
+            throws IOException {
+        Optional<Long> longest =
+                dump.note(NOTE).filter(text -> text.matches("\\d{1,18}")).map(Long::valueOf);
+        long limit =
+                Long.parseLong(
+                        server.sql(dump.monitor(), "", "SELECT @@global.max_allowed_packet"));
+        boolean fits = longest.orElse(size) + MARGIN <= limit;
+        if (limit == HIGHEST || (fits && !playsLogs)) {
+            return;
+        }
+        JobMonitor monitor = dump.monitor();
+        if (server.ifPermitted(dump.dryRun() ? SET + "@@global.max_allowed_packet" : RAISE)
+                .isEmpty()) {
+            if (!fits && longest.isPresent()) {
+                throw new JobFailed(
+                        "Nothing was restored: the dump has a statement of %d bytes, the server takes %d, and this user may not raise that. As an administrator, run: %s"
+                                .formatted(longest.get(), limit, RAISE));
+            }
+        } else if (!dump.dryRun()) {
+            restoring.atEnd(
+                    "A max_allowed_packet of 1 GiB",
+                    lasting -> server.sql(lasting, "", SET + limit));
+            monitor.say(
+                    "max_allowed_packet", "is raised from " + limit + " while the restore runs");
+        }
+    }
+}
