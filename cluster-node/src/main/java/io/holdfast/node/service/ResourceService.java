@@ -93,6 +93,7 @@ final class ResourceService {
     ResourceView put(ResourceView view) {
         Resource resource = checked(view);
         requireOwnAddress(log.state(), resource);
+        requireOwnSyntax(log.state(), resource);
         if (resource.type() == Resource.Type.DEVICE) {
             Pools.requirePossible(RecordView.in(log.state()), DeviceResource.of(resource));
         }
@@ -204,6 +205,18 @@ final class ResourceService {
                     ApiException.Kind.USAGE,
                     "Refused: group restores have calls of their own",
                     "See: holdfast group restores --help");
+        }
+    }
+
+    private static void requireOwnSyntax(ClusterState state, Resource resource) {
+        if (resource.type() == Resource.Type.CLIENT) {
+            ExcludeSyntax.require(
+                    resource.name(),
+                    ClientResource.of(resource).rules().exclude(),
+                    RecordView.in(state)
+                            .client(resource.id())
+                            .map(old -> old.view().rules().exclude())
+                            .orElse(List.of()));
         }
     }
 
@@ -342,6 +355,7 @@ final class ResourceService {
             try {
                 Resource next = checked(view);
                 requireOwnAddress(trial.state(), next);
+                requireOwnSyntax(now, next);
                 trial.take(what, new Command.PutResource(next, view.version()), refused);
             } catch (ApiException e) {
                 refused.add(
