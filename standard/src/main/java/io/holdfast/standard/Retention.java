@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  *
  * @param keepFor kept this long after the backup, positive; empty when no clause says so
  * @param last how many of the newest are kept
- * @param daily of how many of the newest days (UTC) that have a piece the newest piece is kept
+ * @param daily of how many of the newest days (in the schedule's zone) that have a piece the newest piece is kept
  * @param weekly the same for ISO weeks
  * @param monthly the same for months
  * @param yearly the same for years

@@ -4,6 +4,7 @@ import io.holdfast.standard.Retention;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.temporal.IsoFields;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -38,6 +40,12 @@ import java.util.function.Function;
  * last good one must not go by itself. An operator may expire it by name.
  */
 public record RetentionPlan(List<Verdict> verdicts) {
+    private static final Comparator<Piece> NEWEST_FIRST =
+            Comparator.comparingLong(Piece::timeMicros).thenComparing(Piece::id).reversed();
+
+    /** The 23 hours of the day on which summer time begins, less a margin for a late start. */
+    private static final Duration SHORTEST_DAY = Duration.ofHours(23).minusMinutes(10);
+
     /** Copies the list. */
     public RetentionPlan {
         verdicts = List.copyOf(verdicts);
@@ -63,6 +71,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
      * @param held whether a legal hold names it
      * @param restorable whether its job ended whole, so that it can stand for its source
      * @param expired whether it has expired before
+     * @param counting how the counts of the policy take it
      */
     public record Piece(
             UUID id,
@@ -71,7 +80,36 @@ public record RetentionPlan(List<Verdict> verdicts) {
             Retention retention,
             boolean held,
             boolean restorable,
-            boolean expired) {}
+            boolean expired,
+            Counting counting) {
+        /** A piece without a schedule, which counts for its own source only. */
+        public Piece(
+                UUID id,
+                String source,
+                long timeMicros,
+                Retention retention,
+                boolean held,
+                boolean restorable,
+                boolean expired) {
+            this(id, source, timeMicros, retention, held, restorable, expired, Counting.PLAIN);
+        }
+    }
+
+    /**
+     * How a piece is counted.
+     *
+     * @param zone of its schedule, in which days, weeks, months and years begin; UTC when there is none
+     * @param alsoFor other sources that it holds completely, and among whose pieces it is counted too
+     */
+    public record Counting(Optional<ZoneId> zone, Set<String> alsoFor) {
+        /** No schedule and no other source. */
+        public static final Counting PLAIN = new Counting(Optional.empty(), Set.of());
+
+        /** Copies the set. */
+        public Counting {
+            alsoFor = Set.copyOf(alsoFor);
+        }
+    }
 
     /**
      * One piece's fate and why, in words for people.
@@ -89,16 +127,20 @@ public record RetentionPlan(List<Verdict> verdicts) {
      */
     public static RetentionPlan of(List<Piece> pieces, long nowMicros, boolean clockTrusted) {
         Map<String, List<Piece>> sources = new TreeMap<>();
+        Map<String, List<Piece>> successors = new HashMap<>();
         for (Piece piece : pieces) {
             sources.computeIfAbsent(piece.source(), s -> new ArrayList<>()).add(piece);
+            for (String other : piece.counting().alsoFor()) {
+                successors.computeIfAbsent(other, _ -> new ArrayList<>()).add(piece);
+            }
         }
         List<Verdict> verdicts = new ArrayList<>();
         for (List<Piece> source : sources.values()) {
-            source.sort(
-                    Comparator.comparingLong(Piece::timeMicros)
-                            .thenComparing(Piece::id)
-                            .reversed());
-            Map<UUID, Counted> counted = counted(source, nowMicros);
+            source.sort(NEWEST_FIRST);
+            List<Piece> all = new ArrayList<>(source);
+            all.addAll(successors.getOrDefault(source.getFirst().source(), List.of()));
+            all.sort(NEWEST_FIRST);
+            Map<UUID, Counted> counted = counted(all, nowMicros);
             for (Piece piece : source) {
                 verdicts.add(verdict(piece, counted.get(piece.id()), nowMicros, clockTrusted));
             }
@@ -126,8 +168,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
         if (!clockTrusted) {
             return keep(
                     piece,
-                    "the clocks of the cluster are not known to agree; nothing expires until they"
-                            + " are");
+                    "the clocks of the cluster are not known to agree and to be right; nothing expires until they are");
         }
         if (piece.timeMicros() > nowMicros) {
             return keep(
@@ -212,13 +253,17 @@ public record RetentionPlan(List<Verdict> verdicts) {
             String word,
             Function<LocalDate, String> name,
             Map<UUID, Counted> reasons) {
+        if (count == 0) {
+            return;
+        }
+        List<LocalDate> days = days(newestFirst);
         Set<String> seen = new HashSet<>();
-        for (Piece piece : newestFirst) {
+        for (int i = 0; i < newestFirst.size(); i++) {
+            Piece piece = newestFirst.get(i);
             if (seen.size() == count) {
                 return;
             }
-            String period =
-                    name.apply(instant(piece.timeMicros()).atZone(ZoneOffset.UTC).toLocalDate());
+            String period = name.apply(days.get(i));
             if (seen.add(period)) {
                 reasons.putIfAbsent(
                         piece.id(),
@@ -226,6 +271,28 @@ public record RetentionPlan(List<Verdict> verdicts) {
                                 "the newest of " + word + " " + period, "the newest of a " + word));
             }
         }
+    }
+
+    /**
+     * The day that each piece counts for. Without a schedule the zone is unknown, and two successive nightly backups can fall on one UTC
+     * day when summer time begins. The later one, and those that follow it nightly, then count for the next day.
+     */
+    private static List<LocalDate> days(List<Piece> newestFirst) {
+        List<LocalDate> days = new ArrayList<>();
+        long before = 0;
+        for (Piece piece : newestFirst.reversed()) {
+            Optional<ZoneId> zone = piece.counting().zone();
+            LocalDate day =
+                    LocalDate.ofInstant(instant(piece.timeMicros()), zone.orElse(ZoneOffset.UTC));
+            boolean nextNight =
+                    zone.isEmpty()
+                            && !days.isEmpty()
+                            && day.equals(days.getLast())
+                            && piece.timeMicros() - before >= micros(SHORTEST_DAY);
+            days.add(nextNight ? day.plusDays(1) : day);
+            before = piece.timeMicros();
+        }
+        return days.reversed();
     }
 
     private static Instant instant(long micros) {

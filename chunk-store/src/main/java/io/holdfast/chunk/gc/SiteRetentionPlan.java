@@ -56,6 +56,7 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
      * @param restorable whether its job ended whole
      * @param proven whether the site that would go on keeping it alone is known to have it
      * @param expiredAt where it has expired before
+     * @param counting as in {@link RetentionPlan.Piece}
      */
     public record Piece(
             UUID id,
@@ -67,7 +68,34 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
             boolean held,
             boolean restorable,
             boolean proven,
-            Set<Site> expiredAt) {
+            Set<Site> expiredAt,
+            RetentionPlan.Counting counting) {
+        /** A piece without a schedule, which counts for its own source only. */
+        public Piece(
+                UUID id,
+                String source,
+                long timeMicros,
+                Retention local,
+                Retention dr,
+                boolean drMayGoFirst,
+                boolean held,
+                boolean restorable,
+                boolean proven,
+                Set<Site> expiredAt) {
+            this(
+                    id,
+                    source,
+                    timeMicros,
+                    local,
+                    dr,
+                    drMayGoFirst,
+                    held,
+                    restorable,
+                    proven,
+                    expiredAt,
+                    RetentionPlan.Counting.PLAIN);
+        }
+
         /** Copies the set, and refuses the witness, which keeps nothing. */
         public Piece {
             expiredAt = Set.copyOf(expiredAt);
@@ -88,7 +116,8 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
                     held,
                     restorable,
                     isProven,
-                    expiredAt);
+                    expiredAt,
+                    counting);
         }
     }
 
@@ -239,7 +268,8 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
                                                 retention.apply(p),
                                                 p.held(),
                                                 p.restorable() && !uncounted.contains(p.id()),
-                                                gone.test(p)))
+                                                gone.test(p),
+                                                p.counting()))
                                 .toList(),
                         nowMicros,
                         clockTrusted)

@@ -3,12 +3,16 @@ package io.holdfast.chunk.gc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chunk.gc.RetentionPlan.Action;
+import io.holdfast.chunk.gc.RetentionPlan.Counting;
 import io.holdfast.chunk.gc.RetentionPlan.Piece;
 import io.holdfast.chunk.gc.RetentionPlan.Verdict;
 import io.holdfast.standard.Retention;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
@@ -158,5 +162,47 @@ class RetentionPlanTest {
             assertThat(first.expiring()).isNotEmpty();
             assertThat(RetentionPlan.of(after, NOW, true).expiring()).isEmpty();
         }
+    }
+
+    private static Piece counted(Piece piece, String source, Counting counting) {
+        return new Piece(
+                piece.id(),
+                source,
+                piece.timeMicros(),
+                piece.retention(),
+                false,
+                true,
+                false,
+                counting);
+    }
+
+    @Test
+    void daysAreThoseOfTheSchedulesZone() {
+        Counting berlin = new Counting(Optional.of(ZoneId.of("Europe/Berlin")), Set.of());
+        List<Piece> aroundMidnight =
+                List.of(
+                        piece(0, micros("2026-06-01T22:30:00Z"), "daily 2"),
+                        piece(1, micros("2026-06-01T21:30:00Z"), "daily 2"));
+        assertThat(kept(aroundMidnight)).containsExactly(0);
+        assertThat(kept(aroundMidnight.stream().map(p -> counted(p, "a", berlin)).toList()))
+                .containsExactly(0, 1);
+    }
+
+    @Test
+    void withoutAZoneSummerTimeCostsNoNight() {
+        List<Piece> nights = new ArrayList<>();
+        for (String time : List.of("30T23", "29T23", "29T00", "28T00")) {
+            nights.add(piece(nights.size(), micros("2026-03-" + time + ":30:00Z"), "daily 3"));
+        }
+        assertThat(kept(nights)).containsExactly(0, 1, 2);
+    }
+
+    @Test
+    void backupsWithMoreSourcesDisplaceThoseWithFewerButNotTheReverse() {
+        Counting more = new Counting(Optional.empty(), Set.of("crit:/home"));
+        List<Piece> pieces = daily(5, "last 2");
+        pieces.set(0, counted(pieces.get(0), "more", more));
+        pieces.set(4, counted(pieces.get(4), "more", more));
+        assertThat(kept(pieces)).containsExactly(0, 1, 4);
     }
 }
