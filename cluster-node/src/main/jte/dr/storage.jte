@@ -70,7 +70,7 @@
   </section>
 </div>
 <section class="block" id="endings" data-live aria-labelledby="endings-title">
-  <header><h2 id="endings-title">About to end</h2><span class="soft">ended by a person, and not too late to take back</span>@template.kit.cli("holdfast undelete")</header>
+  <header><h2 id="endings-title">About to end</h2><span class="soft">ended by a person or by retention, and not too late to take back</span>@template.kit.cli("holdfast undelete")</header>
   @template.dr.unknown(model.endings())
   @if(model.endings().value() != null)
     !{var rows = Rows.of(visit, "endings", model.endings().value());}

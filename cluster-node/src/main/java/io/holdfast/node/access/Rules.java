@@ -84,6 +84,7 @@ final class Rules {
         whole(VIEW, "metrics", "resolve", "certificates", "storages", "gc", "gcPlan");
         whole(VIEW, "failoverPreflight", "lossLedger", "move");
 
+        whole(EXPIRE, "confirmClock");
         whole(MAINTAIN, "verify", "collect", "testAlert");
 
         whole(MOVE, "failover", "switchover", "autoFailover", "rehearse");

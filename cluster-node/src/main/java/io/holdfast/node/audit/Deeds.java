@@ -60,6 +60,7 @@ final class Deeds {
                     Map.entry("changeSettings", "change own settings"),
                     Map.entry("deleteAccount", "remove account"),
                     Map.entry("collect", "collect garbage"),
+                    Map.entry("confirmClock", "confirm clock"),
                     Map.entry("verify", "verify stores"),
                     Map.entry("expire", "expire pieces"),
                     Map.entry("hold", "add hold"),

@@ -25,7 +25,11 @@ import picocli.CommandLine.Parameters;
             "DR may keep longer than local: retention set POLICY RETENTION --dr RETENTION. A piece"
                     + " that one site alone keeps is restored from there."
         },
-        subcommands = {RetentionCommand.Show.class, RetentionCommand.Set.class},
+        subcommands = {
+            RetentionCommand.Show.class,
+            RetentionCommand.Set.class,
+            RetentionCommand.ConfirmClock.class
+        },
         footer = {"", "Example: holdfast retention show --pieces"})
 final class RetentionCommand {
     /** What a policy keeps, in one line. */
@@ -109,6 +113,26 @@ final class RetentionCommand {
                     : piece.sites().stream()
                             .map(s -> s.site() + " " + s.verdict())
                             .collect(Collectors.joining(", "));
+        }
+    }
+
+    /** Ends the suspension of expiry after a jump of the clock. */
+    @Command(
+            name = "confirm-clock",
+            description =
+                    "Confirm that the leader's clock is right after it has jumped ahead, so that backups expire again.",
+            footer = {"", "Example: holdfast retention confirm-clock"})
+    static final class ConfirmClock extends ApiCommand {
+        @Mixin private Confirmation confirmation = new Confirmation();
+
+        @Override
+        int run(ClusterClient cluster, Output output) {
+            confirmation.require(
+                    cluster.context().name(),
+                    "Backups will expire by the leader's present time. Check its date first.",
+                    output);
+            output.result(cluster.write(api -> api.confirmClock()), "The clock is confirmed.");
+            return ExitCode.DONE;
         }
     }
 

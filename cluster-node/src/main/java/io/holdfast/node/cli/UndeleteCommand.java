@@ -17,7 +17,8 @@ import picocli.CommandLine.Parameters;
             "Take back the end of data pieces and legal holds, as long as it has not come; without"
                     + " names: list what can be taken back.",
             "What 'expire' and 'hold release' end is kept for a week first (undeleteSeconds in"
-                    + " node.yml)."
+                    + " node.yml).",
+            "What retention ends is kept for a day first (graceSeconds). Taking it back puts a hold on it."
         },
         footer = {
             "",
@@ -89,7 +90,13 @@ final class UndeleteCommand extends ApiCommand {
                 output.note(stay.size() + " of " + ids.size() + " are taken back.");
             }
         } while (!left.isEmpty());
-        output.saved(saved.with(stay), "They stay:\n" + show(stay, "WOULD HAVE ENDED"));
+        output.saved(
+                saved.with(stay),
+                "They stay:\n"
+                        + show(stay, "WOULD HAVE ENDED")
+                        + (stay.stream().anyMatch(one -> one.who().equals("retention"))
+                                ? "What retention had ended is now on hold; see: holdfast hold list\n"
+                                : ""));
         return ExitCode.DONE;
     }
 

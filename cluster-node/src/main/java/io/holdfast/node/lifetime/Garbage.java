@@ -68,6 +68,8 @@ public final class Garbage {
     private final Tombstones tombstones;
     private final StoreCollectors collectors;
     private final Site site;
+    private final String self;
+    private final ClockGuard guard;
     private final Duration every;
     private final GcStandings standings;
     private final GcReport report;
@@ -88,10 +90,21 @@ public final class Garbage {
             Predicate<JobRecord> shown,
             Duration every,
             Duration delay,
+            Duration grace,
+            ClockGuard guard,
             java.time.InstantSource clock) {
+        this.self = self;
+        this.guard = guard;
         this.log = log;
         this.watch = watch;
-        this.lifetimes = new Lifetimes(log, peers, shown, delay, clock);
+        this.lifetimes =
+                new Lifetimes(
+                        log,
+                        peers,
+                        shown,
+                        delay,
+                        grace.compareTo(delay) < 0 ? grace : delay,
+                        clock);
         this.tombstones = new Tombstones(log, peers);
         this.collectors = new StoreCollectors(self, log, peers, clock);
         this.site = site;
@@ -121,6 +134,10 @@ public final class Garbage {
     public List<Fact> facts() {
         List<Fact> facts = new ArrayList<>(silences.facts());
         facts.addAll(failures(log.state().gcRuns(), log.state().epoch()));
+        Duration pause = guard.pause();
+        if (!pause.isZero()) {
+            facts.add(new Fact.ClockJumped(self, micros(pause)));
+        }
         Waits now = waits;
         if (collectors.nowMicros() - now.atMicros() < micros(SEEN)) {
             facts.addAll(now.facts());
@@ -215,7 +232,7 @@ public final class Garbage {
             if (store.reachable()) {
                 collectors.endSessions(lookup, store);
             }
-            if (store.reachable() && skew.isPresent()) {
+            if (store.reachable() && skew.isPresent() && guard.pause().isZero()) {
                 collect(lookup, store, skew.getAsLong(), now);
             }
         }
@@ -264,10 +281,12 @@ public final class Garbage {
         return held;
     }
 
-    /** Clocks are trusted only while every store's is known to agree with ours. */
+    /** Clocks are trusted only while every store's is known to agree with ours, and ours has not jumped. */
     private boolean clockTrusted(List<Seen> seen) {
         OptionalLong skew = standings.skew(log.state(), seen);
-        return skew.isPresent() && skew.getAsLong() < StoreCollectors.MAX_SKEW.toMillis();
+        return guard.pause().isZero()
+                && skew.isPresent()
+                && skew.getAsLong() < StoreCollectors.MAX_SKEW.toMillis();
     }
 
     private void expireDue(boolean now, List<Seen> seen) throws InterruptedException {
@@ -288,7 +307,8 @@ public final class Garbage {
             lifetimes.endDue(time);
             var _ = lifetimes.expireDue(time, true, this::holding);
         } else {
-            LOG.info("Nothing expires: the clocks of the stores are not known to agree");
+            LOG.info(
+                    "Nothing expires: the clock has jumped, or those of the stores are not known to agree");
         }
     }
 
@@ -473,7 +493,13 @@ public final class Garbage {
     }
 
     private GcView view(List<Seen> seen) throws InterruptedException {
-        return report.view(seen, holdings(RecordView.in(log.state())));
+        return report.view(seen, holdings(RecordView.in(log.state())), !guard.pause().isZero());
+    }
+
+    /** Lets expiry go on after a jump of the clock. */
+    public GcView confirmClock() {
+        guard.confirm();
+        return view();
     }
 
     public RetentionView retention() {

@@ -59,10 +59,14 @@ final class GcReport {
     }
 
     /** What each store has marked, and what deletion waits for. */
-    GcView view(List<Seen> seen, Holdings holdings) {
+    GcView view(List<Seen> seen, Holdings holdings, boolean clockJumped) {
         RecordView lookup = holdings.lookup();
         ClusterState state = lookup.state();
         List<String> waits = new ArrayList<>();
+        if (clockJumped) {
+            waits.add(
+                    "the clock has jumped ahead: nothing expires or is deleted. Correct it; if it is right: holdfast retention confirm-clock");
+        }
         OptionalLong skew = standings.skew(state, seen);
         if (skew.isEmpty()) {
             waits.add("a store does not answer: its clock is not known, so nothing expires");

@@ -63,6 +63,7 @@ public final class Lifetimes {
 
     private final Predicate<JobRecord> shown;
     private final Duration delay;
+    private final RetentionNotice notice;
     private final InstantSource clock;
 
     /**
@@ -70,13 +71,16 @@ public final class Lifetimes {
      *
      * @param shown whether a job's piece may be shown DR_PROTECTED
      * @param delay after which it ends what an operator has ended; zero: at once
+     * @param notice the same for what retention ends
      */
     Lifetimes(
             ClusterLog log,
             Peers peers,
             Predicate<JobRecord> shown,
             Duration delay,
+            Duration notice,
             InstantSource clock) {
+        this.notice = new RetentionNotice(log, notice);
         this.delay = delay;
         this.clock = clock;
         this.log = log;
@@ -146,6 +150,9 @@ public final class Lifetimes {
         List<SiteRetentionPlan.Piece> pieces = new ArrayList<>();
         Map<UUID, RecordView.Keeping> policies = new HashMap<>();
         Set<UUID> lost = lookup.state().lostPieces();
+        RetentionCounting counting =
+                new RetentionCounting(
+                        lookup, catalogued.stream().map(piece -> piece.row().record()).toList());
         for (CatalogPiece piece : catalogued) {
             CatalogRecord record = piece.row().record();
             rows.put(piece.row().piece(), piece.row());
@@ -161,7 +168,8 @@ public final class Lifetimes {
                             lookup.state().holdOn(record.piece(), record.client()).isPresent(),
                             jobOf(record).filter(lost::contains).isEmpty(),
                             jobOf(record).filter(id -> isProtected(lookup, id)).isPresent(),
-                            expiredAt(lookup.state().expiry(record.piece()))));
+                            expiredAt(lookup.state().expiry(record.piece())),
+                            counting.of(record)));
         }
         SiteRetentionPlan plan =
                 plan(
@@ -287,7 +295,9 @@ public final class Lifetimes {
         ClusterState state = log.state();
         Map<String, List<Command.Expiring>> pieces = new TreeMap<>();
         for (Ending ending : state.endings()) {
-            if (Math.max(ending.dueMicros(), AfterRecovery.until(state, delay)) > nowMicros) {
+            if (RetentionNotice.isOne(ending)
+                    || Math.max(ending.dueMicros(), AfterRecovery.until(state, delay))
+                            > nowMicros) {
                 continue;
             }
             if (ending.piece().isEmpty()) {
@@ -319,7 +329,11 @@ public final class Lifetimes {
         RecordView lookup = RecordView.in(log.state());
         Map<Optional<Site>, List<Command.Expiring>> due = new HashMap<>();
         ListedPieces.adopt(log, peers, seen);
+        List<UUID> kept = new ArrayList<>();
         for (Ruled one : rule(lookup, seen, nowMicros, clockTrusted, stores)) {
+            if (!one.verdict().keeps().isEmpty()) {
+                kept.add(one.row().piece());
+            }
             Set<Site> expires = one.verdict().expires();
             if (!expires.isEmpty()) {
                 Optional<Site> onlyAt =
@@ -334,7 +348,12 @@ public final class Lifetimes {
         long room =
                 ClusterState.MAX_KEPT_ELSEWHERE
                         - lookup.state().expiries().stream().filter(e -> !e.isEverywhere()).count();
-        int count = propose(due.getOrDefault(Optional.<Site>empty(), List.of()), Optional.empty());
+        notice.withdraw(kept);
+        int count =
+                propose(
+                        notice.announce(
+                                due.getOrDefault(Optional.<Site>empty(), List.of()), nowMicros),
+                        Optional.empty());
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
             List<Command.Expiring> there = due.getOrDefault(Optional.of(site), List.of());
             List<Command.Expiring> some = there.subList(0, Math.clamp(room, 0, there.size()));
@@ -515,6 +534,9 @@ public final class Lifetimes {
 
     public List<EndingView> takeBack(Requests.TakeBack request) {
         RecordView before = RecordView.in(log.state());
+        if (request.ids().stream().allMatch(id -> before.state().ending(id).isPresent())) {
+            notice.hold(request.ids(), who(request.operator()));
+        }
         log.submit(
                 new Command.TakeBack(
                         request.ids(),

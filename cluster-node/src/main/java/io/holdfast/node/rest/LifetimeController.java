@@ -37,6 +37,12 @@ class LifetimeController {
         return Calls.as(request, api::retention);
     }
 
+    /** Confirms that the leader's clock is right after it has jumped ahead. */
+    @Post("/retention/confirm-clock")
+    GcView confirmClock(HttpRequest<?> request) {
+        return Calls.as(request, api::confirmClock);
+    }
+
     /** Data pieces expire by name, after a delay. */
     @Post("/expiries")
     Saved<List<ExpiryView>> expire(HttpRequest<?> request, @Body Requests.Expire body) {

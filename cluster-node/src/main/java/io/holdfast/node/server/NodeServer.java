@@ -38,6 +38,7 @@ import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.jobs.Protector;
 import io.holdfast.node.jobs.Scheduler;
 import io.holdfast.node.jobs.Successors;
+import io.holdfast.node.lifetime.ClockGuard;
 import io.holdfast.node.lifetime.Garbage;
 import io.holdfast.node.people.OpenSessions;
 import io.holdfast.node.people.PortalDesks;
@@ -364,6 +365,8 @@ final class NodeServer implements AutoCloseable {
                         protector::isShown,
                         config.collection().every(),
                         config.collection().undelete(),
+                        config.collection().grace(),
+                        own(ClockGuard.start(config.data().resolve("clock"), clock)),
                         clock);
         services.collects(garbage::round);
         services.keepsPools(PoolKeeper.byGrid(log, peers)::round);

@@ -615,6 +615,11 @@ public final class NodeService implements CoreApi {
     }
 
     @Override
+    public GcView confirmClock() {
+        return serving.write(NodeApi::confirmClock, garbage::confirmClock);
+    }
+
+    @Override
     public GcPlanView gcPlan() {
         return serving.write(NodeApi::gcPlan, garbage::plan);
     }

@@ -176,6 +176,9 @@ public final class Needs {
             }
         }
 
+        /** A leader whose clock has jumped ahead, and how much longer expiry is suspended. */
+        record ClockJumped(String node, long pauseMicros) implements Fact {}
+
         /** A store whose newest mark or sweep has failed, and why. */
         record CollectionFailed(Endpoint storage, Site site, String why) implements Fact {}
 
@@ -401,6 +404,7 @@ public final class Needs {
                 case Fact.Mute f -> needs.add(mute(f));
                 case Fact.Bucket f -> needs.addAll(BucketNeeds.of(f, nowMicros));
                 case Fact.Index f -> index(f).ifPresent(needs::add);
+                case Fact.ClockJumped f -> needs.add(NodeNeeds.clockJumped(f));
                 case Fact.Clocks f -> needs.addAll(NodeNeeds.clocks(f));
                 case Fact.Flooded f -> needs.add(NodeNeeds.flooded(f));
                 case Fact.Console f -> needs.add(NodeNeeds.console(f));

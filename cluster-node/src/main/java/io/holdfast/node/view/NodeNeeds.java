@@ -82,4 +82,16 @@ final class NodeNeeds {
                         + (nodes == 2 ? "; one of the two is wrong" : ""),
                 "timedatectl set-ntp true");
     }
+
+    static Need clockJumped(Fact.ClockJumped f) {
+        return new Need(
+                "clock",
+                "expiry at node " + f.node(),
+                "The clock of node "
+                        + f.node()
+                        + " has jumped ahead, or its machine was off for long. No backup expires for "
+                        + span(f.pauseMicros())
+                        + ". Correct the clock, or confirm that it is right",
+                "holdfast retention confirm-clock");
+    }
 }

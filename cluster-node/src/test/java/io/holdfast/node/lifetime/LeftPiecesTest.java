@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.agent.proto.v1.GcStanding;
 import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.node.api.EndingView;
 import io.holdfast.node.api.ExpiryView;
+import io.holdfast.node.api.HoldView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.record.Catalogs;
 import io.holdfast.node.record.ClusterLog;
@@ -59,7 +61,14 @@ class LeftPiecesTest {
     private void lead() throws Exception {
         log = sites.lead();
         peers = sites.peers();
-        lifetimes = new Lifetimes(log, peers, JobRecord::isProtected, WEEK, InstantSource.system());
+        lifetimes =
+                new Lifetimes(
+                        log,
+                        peers,
+                        JobRecord::isProtected,
+                        WEEK,
+                        Duration.ofDays(1),
+                        InstantSource.system());
     }
 
     private List<UUID> expireClient() {
@@ -186,5 +195,34 @@ class LeftPiecesTest {
         assertThat(lifetimes.expire(new Requests.Expire(List.of(there.id()), "ada", "", null)))
                 .extracting(ExpiryView::piece)
                 .containsExactly(there.id());
+    }
+
+    private void retentionOnDay(int day) throws InterruptedException {
+        long now = TestCluster.START + day * 86_400 * TestCluster.SECOND;
+        lifetimes.endDue(now);
+        var _ = lifetimes.expireDue(now, true, (_, _, _) -> Set.of());
+    }
+
+    @Test
+    void whatRetentionEndsCanBeTakenBackForADay() throws Exception {
+        Piece ended = sites.completed(1);
+        Piece takenBack = sites.completed(2);
+        Piece newest = sites.completed(3);
+        sites.local.stores(ended, takenBack, newest).lists(ended, takenBack, newest);
+        lead();
+        retentionOnDay(500);
+        retentionOnDay(1);
+        assertThat(lifetimes.endings()).as("the policy keeps them again").isEmpty();
+
+        retentionOnDay(500);
+        assertThat(lifetimes.endings())
+                .extracting(EndingView::id)
+                .containsExactlyInAnyOrder(ended.id(), takenBack.id());
+        var _ = lifetimes.takeBack(new Requests.TakeBack(List.of(takenBack.id()), "ada", ""));
+        retentionOnDay(501);
+
+        assertThat(log.state().expiries()).extracting(Expiry::piece).containsExactly(ended.id());
+        assertThat(lifetimes.holds()).extracting(HoldView::piece).containsExactly(takenBack.id());
+        assertThat(lifetimes.endings()).isEmpty();
     }
 }

@@ -7,8 +7,10 @@ import io.holdfast.chunk.gc.SiteRetentionPlan.Piece;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.replication.state.Ending;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -143,5 +145,35 @@ class LifetimesTest {
                         "expired by name: wrong; it ends at 1970-01-08T00:00:00.000000Z, unless"
                                 + " that is taken back");
         assertThat(Lifetimes.reason(Optional.empty(), "kept for P35D")).isEqualTo("kept for P35D");
+    }
+
+    @Test
+    void aBackupCountsInItsSchedulesZoneAndForTheListsThatItHolds() {
+        TestCluster cluster =
+                TestCluster.create().set(TestCluster.NIGHTLY, Map.of("zone", "Europe/Berlin"));
+        List<CatalogRecord> rows = new ArrayList<>();
+        for (Map<String, String> fields :
+                List.of(
+                        Map.of("sources", "/a"),
+                        Map.of("sources", "/a/in"),
+                        Map.of("sources", "/a\n/dropped"),
+                        Map.of("sources", "/b", JobRecord.PARTIAL, "true"),
+                        Map.of("sources", "/a\n/b", JobRecord.LACKS, "/a"),
+                        Map.of("sources", "/a\n/b"))) {
+            rows.add(
+                    cluster.complete(cluster.backup(TestCluster.CRIT, rows.size() + 1), 7, fields)
+                            .row()
+                            .orElseThrow());
+        }
+        RetentionCounting counting = new RetentionCounting(cluster.lookup(), rows);
+        assertThat(counting.of(rows.getLast()).zone()).contains(ZoneId.of("Europe/Berlin"));
+        assertThat(counting.of(rows.getLast()).alsoFor())
+                .containsExactlyInAnyOrder(
+                        Lifetimes.series(rows.get(0)), Lifetimes.series(rows.get(1)));
+        assertThat(counting.of(rows.get(4)).alsoFor()).isEmpty();
+
+        cluster.set(TestCluster.CRIT, Map.of("exclude", "in"));
+        assertThat(new RetentionCounting(cluster.lookup(), rows).of(rows.getLast()).alsoFor())
+                .containsExactly(Lifetimes.series(rows.get(0)));
     }
 }

@@ -925,6 +925,11 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     }
 
     @Override
+    public GcView confirmClock() {
+        return answer("confirmClock", gcView());
+    }
+
+    @Override
     public GcPlanView gcPlan() {
         return answer(
                 "gc plan",

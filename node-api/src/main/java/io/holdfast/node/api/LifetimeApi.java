@@ -8,6 +8,10 @@ public interface LifetimeApi {
     @Route(value = "GET /retention", patience = Route.Patience.LONG)
     RetentionView retention();
 
+    /** Confirms that the leader's clock is right after it has jumped ahead, so that backups expire again. */
+    @Route("POST /retention/confirm-clock")
+    GcView confirmClock();
+
     /**
      * Data pieces expire by name, after a delay in which it can be taken back. All or none; refused when a hold
      * names one, or a lock keeps it.
