@@ -57,7 +57,7 @@ final class Entrance {
             return Optional.of(visit.refuseForged());
         }
         if (visit.isForApi() && !visit.isOpen()) {
-            return Optional.of(
+            HttpResponse<?> error =
                     visit.problem(
                             HttpStatus.NOT_FOUND,
                             "Not found",
@@ -66,7 +66,8 @@ final class Entrance {
                                     + " "
                                     + request.getPath()
                                     + ".",
-                            "The API is described at /api/v1/openapi.yml."));
+                            "The API is described at /api/v1/openapi.yml.");
+            return Optional.of(Problems.keep(request, error));
         }
         if (person.isPresent()) {
             visit.welcome(visit.name());

@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 @Pages
 public class Problems {
     private static final Logger LOG = LoggerFactory.getLogger(Problems.class);
+    private static final String KEPT = "holdfast.answer";
 
     /**
      * What it says.
@@ -85,8 +86,17 @@ public class Problems {
                 "The log of " + server + " has the details.");
     }
 
+    /** Has this answer sent as it is. Micronaut would replace one with status 404 by the page for unknown addresses. */
+    public static HttpResponse<?> keep(HttpRequest<?> request, HttpResponse<?> answer) {
+        request.setAttribute(KEPT, answer);
+        return answer;
+    }
+
     @Error(global = true, status = HttpStatus.NOT_FOUND)
     HttpResponse<?> missing(HttpRequest<?> request) {
+        if (request.getAttribute(KEPT).orElse(null) instanceof HttpResponse<?> kept) {
+            return kept;
+        }
         return Entrance.visit(request)
                 .<HttpResponse<?>>map(Problems::notFound)
                 .orElse(HttpResponse.badRequest());

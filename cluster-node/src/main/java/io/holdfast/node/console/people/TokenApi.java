@@ -7,6 +7,7 @@ import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.console.Open;
 import io.holdfast.node.console.Pages;
+import io.holdfast.node.console.Problems;
 import io.holdfast.node.console.Visit;
 import io.holdfast.node.rest.Turns;
 import io.micronaut.http.HttpResponse;
@@ -72,12 +73,14 @@ class TokenApi {
                                             visit.request().getMethodName(),
                                             visit.address(),
                                             visit.body()));
-            return HttpResponse.ok(answer.body().getBytes(StandardCharsets.UTF_8))
-                    .status(answer.statusCode())
-                    .contentType(
-                            answer.headers()
-                                    .firstValue("Content-Type")
-                                    .orElse(MediaType.APPLICATION_JSON));
+            HttpResponse<?> relayed =
+                    HttpResponse.ok(answer.body().getBytes(StandardCharsets.UTF_8))
+                            .status(answer.statusCode())
+                            .contentType(
+                                    answer.headers()
+                                            .firstValue("Content-Type")
+                                            .orElse(MediaType.APPLICATION_JSON));
+            return Problems.keep(visit.request(), relayed);
         } catch (ApiException e) {
             return error(e).status(e.kind().httpStatus());
         }
