@@ -61,6 +61,9 @@ final class SsoCommand {
                         .formatted(provider.issuer(), provider.client(), provider.nameClaim())
                 + doors.map(door -> "  " + door + SignOn.WAY_BACK + "\n")
                         .collect(Collectors.joining())
+                + (provider.knowsByMail()
+                        ? "The provider must mark addresses as verified. By default, Entra ID and authentik do not: use --name-claim oid for the first, sub for the second.\n"
+                        : "")
                 + "Let somebody in: holdfast user add NAME --role ROLE --sso WHO\n";
     }
 
@@ -99,7 +102,7 @@ final class SsoCommand {
                 names = "--name-claim",
                 paramLabel = "CLAIM",
                 description =
-                        "Says who somebody is; nobody must be able to choose it. Default: email, where it is verified.")
+                        "Says who somebody is; nobody must be able to choose it. Default: email, where it is verified. For Entra ID: oid. For authentik: sub.")
         private String nameClaim = "email";
 
         @Option(

@@ -21,6 +21,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -127,6 +128,11 @@ public record SignOn(
     /** Whether people are known by their mail address, which has to be verified, and whose case does not count. */
     public boolean knowsByMail() {
         return nameClaim.equals("email");
+    }
+
+    /** Whether names that differ in case are one person: mail addresses, and the object ids and principal names of Entra ID. */
+    public boolean ignoresCase() {
+        return Set.of("email", "oid", "upn").contains(nameClaim);
     }
 
     /** Whose word counts. Secrets are bound to it: whoever names another provider gets neither them nor anybody's account. */

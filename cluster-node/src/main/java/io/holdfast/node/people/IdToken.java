@@ -12,10 +12,12 @@ import io.micronaut.security.token.jwt.signature.jwks.DefaultJwkValidator;
 import io.micronaut.security.token.jwt.signature.jwks.JwksSignatureUtils;
 import io.micronaut.security.token.jwt.validator.AudienceJwtClaimsValidator;
 import io.micronaut.security.token.jwt.validator.JwtClaimsValidatorConfigurationProperties;
+import java.io.IOException;
 import java.text.ParseException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * What a provider has said of a person.
@@ -25,6 +27,14 @@ import java.util.Objects;
  */
 public record IdToken(String who, String key) {
     private static final Duration CLOCKS = Duration.ofMinutes(1);
+    private static final String ADVICE =
+            ". An administrator can choose another claim with --name-claim: oid for Entra ID, sub for authentik";
+
+    /** Fetches the JSON of the provider's UserInfo endpoint. */
+    interface UserInfo {
+        /** Empty if the provider has no such endpoint. */
+        Optional<String> fetch() throws IOException;
+    }
 
     /**
      * Checks a token as OpenID Connect Core 3.1.3.7 says. Pure.
@@ -34,6 +44,70 @@ public record IdToken(String who, String key) {
      * @throws FormatException which never shows the token
      */
     public static IdToken check(
+            String text, String keys, SignOn provider, String nonce, Instant now) {
+        JWTClaimsSet claims = validated(text, keys, provider, nonce, now);
+        return new IdToken(name(claims, provider), key(claims, provider));
+    }
+
+    /** The same, but asks UserInfo for the claims that the token lacks (OpenID Connect Core 5.4). */
+    static IdToken check(
+            String text, String keys, SignOn provider, String nonce, Instant now, UserInfo userInfo)
+            throws IOException {
+        JWTClaimsSet token = validated(text, keys, provider, nonce, now);
+        boolean hasName =
+                token.getClaim(provider.nameClaim()) != null
+                        && (!provider.knowsByMail() || verification(token).isPresent());
+        boolean hasKey = provider.keyClaim().isEmpty() || !key(token, provider).isEmpty();
+        JWTClaimsSet more = token;
+        if (!hasName || !hasKey) {
+            try {
+                more = userInfo.fetch().map(json -> ofSameSubject(json, token)).orElse(token);
+            } catch (IOException | FormatException e) {
+                // Not every account needs the key claim.
+                if (!hasName) {
+                    throw e;
+                }
+            }
+        }
+        return new IdToken(
+                name(hasName ? token : more, provider), key(hasKey ? token : more, provider));
+    }
+
+    private static JWTClaimsSet ofSameSubject(String userInfo, JWTClaimsSet token) {
+        try {
+            JWTClaimsSet claims = JWTClaimsSet.parse(userInfo);
+            require(
+                    token.getSubject() != null && token.getSubject().equals(claims.getSubject()),
+                    "the same subject in UserInfo as in the ID token");
+            return claims;
+        } catch (ParseException _) {
+            throw refused("UserInfo as plain JSON");
+        }
+    }
+
+    /** An address and its verification come from one set of claims, so that neither vouches for another address. */
+    private static String name(JWTClaimsSet claims, SignOn provider) {
+        require(
+                claims.getClaim(provider.nameClaim()) instanceof String,
+                "the claim " + provider.nameClaim() + ADVICE);
+        require(
+                !provider.knowsByMail() || verification(claims).orElse(false),
+                "email_verified: true" + ADVICE);
+        return String.valueOf(claims.getClaim(provider.nameClaim()));
+    }
+
+    /** Entra ID sends no {@code email_verified}; its optional {@code xms_edov} says that the domain's owner vouches for the address. */
+    private static Optional<Boolean> verification(JWTClaimsSet claims) {
+        return Optional.ofNullable(claims.getClaim("email_verified"))
+                .or(() -> Optional.ofNullable(claims.getClaim("xms_edov")))
+                .map(value -> value.toString().equals("true"));
+    }
+
+    private static String key(JWTClaimsSet claims, SignOn provider) {
+        return Objects.toString(claims.getClaim(provider.keyClaim()), "");
+    }
+
+    private static JWTClaimsSet validated(
             String text, String keys, SignOn provider, String nonce, Instant now) {
         JWTClaimsSet set = signed(text, keys);
         Claims claims = new JwtClaimsSetAdapter(set);
@@ -58,16 +132,7 @@ public record IdToken(String who, String key) {
                         || now.plus(CLOCKS).isAfter(set.getNotBeforeTime().toInstant()),
                 "a beginning before " + now);
         require(nonce.equals(claims.get("nonce")), "the nonce of this sign-in");
-        require(
-                claims.get(provider.nameClaim()) instanceof String,
-                "the claim " + provider.nameClaim());
-        require(
-                !provider.knowsByMail()
-                        || "true".equals(String.valueOf(claims.get("email_verified"))),
-                "email_verified; or name another claim than email");
-        return new IdToken(
-                String.valueOf(claims.get(provider.nameClaim())),
-                Objects.toString(claims.get(provider.keyClaim()), ""));
+        return set;
     }
 
     private static JWTClaimsSet signed(String text, String keys) {

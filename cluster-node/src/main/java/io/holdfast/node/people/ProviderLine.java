@@ -54,6 +54,15 @@ final class ProviderLine implements AutoCloseable {
         return send(HttpRequest.newBuilder(SignOn.address(address)));
     }
 
+    String get(String address, String accessToken) throws IOException {
+        if (!accessToken.matches("[!-~]+")) {
+            throw new IOException("its access token is malformed");
+        }
+        return send(
+                HttpRequest.newBuilder(SignOn.address(address))
+                        .header("Authorization", "Bearer " + accessToken));
+    }
+
     String post(String address, String form, Optional<String> authorization) throws IOException {
         HttpRequest.Builder request =
                 HttpRequest.newBuilder(SignOn.address(address))

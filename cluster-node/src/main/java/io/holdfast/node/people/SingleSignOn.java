@@ -173,7 +173,7 @@ public final class SingleSignOn {
     private static boolean isOf(Account account, IdToken token, SignOn provider) {
         String who = account.field(Account.DETAIL);
         return account.way().needsProvider()
-                && (provider.knowsByMail()
+                && (provider.ignoresCase()
                         ? Ascii.equalsIgnoreCase(who, token.who())
                         : who.equals(token.who()));
     }
@@ -205,16 +205,22 @@ public final class SingleSignOn {
         if (basic.isEmpty()) {
             fields.put("client_id", provider.client());
         }
-        String token =
+        JsonView tokens =
                 Json.parse(line.post(discovered.string("token_endpoint"), form(fields), basic))
-                        .view()
-                        .string("id_token");
+                        .view();
         return IdToken.check(
-                token,
+                tokens.string("id_token"),
                 line.get(discovered.string("jwks_uri")),
                 provider,
                 verifier(trip).mark("nonce"),
-                sessions.notes.clock().instant());
+                sessions.notes.clock().instant(),
+                () ->
+                        discovered.has("userinfo_endpoint")
+                                ? Optional.of(
+                                        line.get(
+                                                discovered.string("userinfo_endpoint"),
+                                                tokens.string("access_token")))
+                                : Optional.empty());
     }
 
     /** Strangers can cause this, so it is bounded: for each of them, and for all. */

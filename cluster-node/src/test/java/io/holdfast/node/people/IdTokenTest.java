@@ -7,8 +7,10 @@ import io.holdfast.node.init.SignOn;
 import io.holdfast.standard.FormatException;
 import io.micronaut.context.ApplicationContext;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
@@ -76,6 +78,59 @@ class IdTokenTest {
                     .extracting(bean -> bean.getClass().getName())
                     .isNotEmpty()
                     .noneMatch(name -> name.startsWith("io.micronaut.security"));
+        }
+    }
+
+    private static IdToken signIn(
+            MockProvider mock, String nameClaim, Map<String, Object> claims, String userInfo)
+            throws Exception {
+        SignOn provider = new SignOn(mock.issuer, MockProvider.CLIENT, "", nameClaim, "hf", "");
+        return IdToken.check(
+                mock.token("n", claims),
+                mock.keys(),
+                provider,
+                "n",
+                InstantSource.system().instant(),
+                () -> Optional.of(userInfo.replace('\'', '"')));
+    }
+
+    @Test
+    void userInfoSuppliesMissingClaimsOfTheSameSubject() throws Exception {
+        try (MockProvider mock = new MockProvider()) {
+            Map<String, Object> silent = Map.of("email_verified", MockProvider.ABSENT);
+            String bob = "{'sub':'17','email':'bob@x','email_verified':true,'hf':'k'}";
+            assertThat(signIn(mock, "email", silent, bob)).isEqualTo(new IdToken("bob@x", "k"));
+            assertThat(signIn(mock, "email", Map.of(), bob))
+                    .isEqualTo(new IdToken("ada@acme.example", "k"));
+            assertThat(signIn(mock, "email", Map.of(), "broken"))
+                    .isEqualTo(new IdToken("ada@acme.example", ""));
+            assertThatThrownBy(() -> signIn(mock, "email", silent, bob.replace("17", "18")))
+                    .hasMessageContaining("same subject");
+            assertThatThrownBy(() ->
+                            signIn(mock, "email", silent, "{'sub':'17','email_verified':true}"))
+                    .hasMessageContaining("claim email");
+        }
+    }
+
+    @Test
+    void entraIdAndAuthentikSignInButNeverByAnUnverifiedAddress() throws Exception {
+        try (MockProvider mock = new MockProvider()) {
+            String info = "{'sub':'17','email':'ada@acme.example'}";
+            Map<String, Object> entra =
+                    new HashMap<>(Map.of("email_verified", MockProvider.ABSENT, "oid", "0a"));
+            assertThat(signIn(mock, "oid", entra, info).who()).isEqualTo("0a");
+            assertThatThrownBy(() -> signIn(mock, "email", entra, info))
+                    .hasMessageContaining("oid for Entra ID");
+            entra.put("xms_edov", false);
+            assertThatThrownBy(() -> signIn(mock, "email", entra, info))
+                    .hasMessageContaining("email_verified");
+            entra.put("xms_edov", true);
+            assertThat(signIn(mock, "email", entra, info).who()).isEqualTo("ada@acme.example");
+
+            Map<String, Object> authentik = Map.of("email_verified", false);
+            assertThat(signIn(mock, "sub", authentik, info).who()).isEqualTo("17");
+            assertThatThrownBy(() -> signIn(mock, "email", authentik, info))
+                    .hasMessageContaining("sub for authentik");
         }
     }
 }

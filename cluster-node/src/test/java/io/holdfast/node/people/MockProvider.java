@@ -43,6 +43,10 @@ public final class MockProvider implements AutoCloseable {
     public static final String CLIENT = "holdfast";
     public static final String SECRET = "s3cret+/";
 
+    /** As the value of a claim, leaves that claim out. */
+    public static final String ABSENT = "absent";
+
+    public volatile String userInfo = "{\"sub\":\"17\"}";
     public final String issuer;
     public final String authority;
     private final RSAKey key = new RSAKeyGenerator(2048).keyID("one").generate();
@@ -73,6 +77,8 @@ public final class MockProvider implements AutoCloseable {
                                         issuer + "/auth",
                                         "token_endpoint",
                                         issuer + "/token",
+                                        "userinfo_endpoint",
+                                        issuer + "/userinfo",
                                         "jwks_uri",
                                         issuer + "/keys"))
                         .print();
@@ -80,6 +86,14 @@ public final class MockProvider implements AutoCloseable {
                 "/it/.well-known/openid-configuration", call -> answer(call, 200, discovery));
         server.createContext("/it/keys", call -> answer(call, 200, keys()));
         server.createContext("/it/token", this::redeem);
+        server.createContext(
+                "/it/userinfo",
+                call -> {
+                    boolean valid =
+                            "Bearer access"
+                                    .equals(call.getRequestHeaders().getFirst("Authorization"));
+                    answer(call, valid ? 200 : 401, valid ? userInfo : "");
+                });
         server.start();
     }
 
@@ -98,7 +112,7 @@ public final class MockProvider implements AutoCloseable {
                         .claim("nonce", nonce)
                         .claim("email", "ada@acme.example")
                         .claim("email_verified", true);
-        other.forEach(claims::claim);
+        other.forEach((name, value) -> claims.claim(name, ABSENT.equals(value) ? null : value));
         SignedJWT token =
                 new SignedJWT(
                         new JWSHeader.Builder(JWSAlgorithm.RS256).keyID("one").build(),
@@ -142,7 +156,11 @@ public final class MockProvider implements AutoCloseable {
                 && challenge.equals(grant.asked().get("code_challenge"))
                 && Objects.equals(form.get("redirect_uri"), grant.asked().get("redirect_uri"))
                 && basic.equals(call.getRequestHeaders().getFirst("Authorization"))) {
-            answer(call, 200, Json.strings(Map.of("id_token", grant.token())).print());
+            answer(
+                    call,
+                    200,
+                    Json.strings(Map.of("id_token", grant.token(), "access_token", "access"))
+                            .print());
         } else {
             answer(call, 400, "{\"error\":\"invalid_grant\"}");
         }

@@ -284,6 +284,13 @@ class PeopleTest {
             assertThat(ada.get(back).headers().firstValue("Location")).contains("/jobs");
             assertThat(ada.get(LOCAL + "/account").body()).contains("You are ada, viewer");
 
+            // Authelia tells the address only at the UserInfo endpoint.
+            provider.userInfo =
+                    "{\"sub\":\"17\",\"email\":\"Ada@acme.example\",\"email_verified\":true}";
+            Map<String, Object> minimal =
+                    Map.of("email", MockProvider.ABSENT, "email_verified", MockProvider.ABSENT);
+            assertThat(ada.get(trip(ada, provider, minimal)).statusCode()).isEqualTo(303);
+
             holdfast(set + " --key-claim hf");
             String key =
                     found(
