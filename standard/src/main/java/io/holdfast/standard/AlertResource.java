@@ -1,5 +1,6 @@
 package io.holdfast.standard;
 
+import io.holdfast.standard.text.MailAddresses;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -8,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The typed view of a resource of type {@code alert}: who is told what, and how. It holds no secret.
@@ -40,13 +42,25 @@ public record AlertResource(
                     "smtp",
                     "tls",
                     "user",
+                    "oauthTokenUrl",
+                    "oauthClientId",
+                    "oauthScope",
                     "program",
                     "severity",
                     "owner",
                     "group",
                     "gather",
                     "ownersAt");
-    private static final List<String> OF_MAIL = List.of("to", "from", "smtp", "tls", "user");
+    private static final List<String> OF_MAIL =
+            List.of(
+                    "to",
+                    "from",
+                    "smtp",
+                    "tls",
+                    "user",
+                    "oauthTokenUrl",
+                    "oauthClientId",
+                    "oauthScope");
     private static final Pattern ADDRESS =
             Pattern.compile("[\\w.+=&'/-]{1,64}@[A-Za-z0-9.-]{1,253}");
     private static final Pattern DOMAIN = Pattern.compile("[a-z0-9-]+(\\.[a-z0-9-]+)+");
@@ -60,6 +74,9 @@ public record AlertResource(
             Pattern.compile(
                     "(?![^?]*\\.\\.)[\\w~=:@+,/.-]{1,400}(\\?(?!.*%(?!\\p{XDigit}{2}))[\\w~=&:@+,/.%-]{1,600})?");
 
+    private static final Pattern TOKEN_URL =
+            Pattern.compile("https://[A-Za-z0-9.-]{1,253}(:\\d{1,5})?/[\\w.~/?=&-]{0,500}");
+    private static final String EXCHANGE_SCOPE = "https://outlook.office365.com/.default";
     private static final int MOST_READERS = 50;
     private static final int SMTPS_PORT = 465;
 
@@ -117,14 +134,33 @@ public record AlertResource(
      *
      * @param to bare addresses
      * @param user who logs in at the server, if anybody
+     * @param oauth present if the user logs in with an access token instead of a password
      */
     public record Mail(
-            List<String> to, String from, Endpoint smtp, Tls tls, Optional<String> user) {
+            List<String> to,
+            String from,
+            Endpoint smtp,
+            Tls tls,
+            Optional<String> user,
+            Optional<OAuth> oauth) {
         /** Copies the list. */
         public Mail {
             to = List.copyOf(to);
         }
+
+        /** Without OAuth. */
+        public Mail(List<String> to, String from, Endpoint smtp, Tls tls, Optional<String> user) {
+            this(to, from, smtp, tls, user, Optional.empty());
+        }
+
+        /** The same settings with one other recipient. */
+        public Mail onlyTo(String recipient) {
+            return new Mail(List.of(recipient), from, smtp, tls, user, oauth);
+        }
     }
+
+    /** The OAuth 2.0 client that gets access tokens for the mail server. The alert's secret is its client secret. */
+    public record OAuth(String tokenUrl, String clientId, String scope) {}
 
     /** Whether it cannot send without a secret: a password, or the URL of a webhook. */
     public boolean needsSecret() {
@@ -216,21 +252,49 @@ public record AlertResource(
                     "tls", "none", 0, "starttls or implicit: no password is sent in clear");
         }
         List<String> to =
-                info.text("to")
-                        .lines()
+                MailAddresses.split(info.text("to")).stream()
                         .map(one -> info.parse("to", one, AlertResource::address))
                         .toList();
-        if (to.size() > MOST_READERS) {
-            throw info.refuse("to", to.size() + " addresses", 0, "at most " + MOST_READERS);
+        if (to.isEmpty() || to.size() > MOST_READERS) {
+            throw info.refuse(
+                    "to", to.size() + " addresses", 0, "at least 1 and at most " + MOST_READERS);
         }
+        String from = String.join(", ", MailAddresses.split(info.text("from")));
         return new Mail(
-                to, info.parse("from", AlertResource::address), smtp, tls, info.optional("user"));
+                to,
+                info.parse("from", from, AlertResource::address),
+                smtp,
+                tls,
+                info.optional("user"),
+                oauth(info));
+    }
+
+    private static Optional<OAuth> oauth(ResourceInfo info) {
+        if (Stream.of("oauthTokenUrl", "oauthClientId", "oauthScope")
+                .allMatch(key -> info.optional(key).isEmpty())) {
+            return Optional.empty();
+        }
+        String url = info.text("oauthTokenUrl");
+        if (!TOKEN_URL.matcher(url).matches()) {
+            throw info.refuse("oauthTokenUrl", url, 0, "https://HOST/PATH");
+        }
+        if (info.optional("user").isEmpty()) {
+            throw info.refuse("user", "", 0, "the mailbox that logs in with OAuth");
+        }
+        return Optional.of(
+                new OAuth(
+                        url,
+                        info.text("oauthClientId"),
+                        info.optional("oauthScope").orElse(EXCHANGE_SCOPE)));
     }
 
     private static String address(String text) {
         if (!ADDRESS.matcher(text).matches()) {
             throw new FormatException(
-                    "mail address", text, 0, "one bare address, as in ops@example.org");
+                    "mail address",
+                    text,
+                    0,
+                    "an address, as in ops@example.org or Ops <ops@example.org>");
         }
         return text;
     }

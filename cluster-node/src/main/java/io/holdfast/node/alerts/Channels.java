@@ -91,16 +91,13 @@ final class Channels implements Post {
     }
 
     @Override
-    public Optional<String> send(Resource resource, Letter letter) throws IOException {
+    public Delivery send(Resource resource, Letter letter) throws IOException {
         AlertResource alert = AlertResource.of(resource);
         String secret = secret(resource);
         return switch (alert.via()) {
             case MAIL -> {
                 AlertResource.Mail mail = alert.mail().orElseThrow();
-                yield inTime(
-                        "mail server " + mail.smtp(),
-                        secret,
-                        () -> Smtp.send(mail, secret, tls(), letter));
+                yield mail("mail server " + mail.smtp(), mail, secret, letter);
             }
             case WEBHOOK -> post(secret, letter.id(), letter.json());
             case SLACK -> post(secret, letter.id(), letter.slack());
@@ -117,7 +114,7 @@ final class Channels implements Post {
                                 "HOLDFAST_TEXT",
                                 letter.text()),
                         (letter.json().print() + "\n").getBytes(StandardCharsets.UTF_8));
-                yield Optional.empty();
+                yield Delivery.COMPLETE;
             }
         };
     }
@@ -141,16 +138,30 @@ final class Channels implements Post {
                             });
             return;
         }
-        AlertResource.Mail team = alert.mail().orElseThrow();
-        var own =
-                new AlertResource.Mail(
-                        List.of(to), team.from(), team.smtp(), team.tls(), team.user());
-        String secret = secret(resource);
-        var _ = inTime("the mail server", secret, () -> Smtp.send(own, secret, tls(), letter));
+        var _ =
+                mail(
+                        "the mail server",
+                        alert.mail().orElseThrow().onlyTo(to),
+                        secret(resource),
+                        letter);
+    }
+
+    private Delivery mail(String server, AlertResource.Mail mail, String secret, Sendable letter)
+            throws IOException {
+        String password =
+                mail.oauth().isEmpty()
+                        ? secret
+                        : inTime(
+                                "the OAuth token endpoint",
+                                secret,
+                                () ->
+                                        AccessTokens.fetch(
+                                                mail.oauth().orElseThrow(), secret, tls()));
+        return inTime(server, password, () -> Smtp.send(mail, password, tls(), letter));
     }
 
     /** Of the answer only the status is read, and no redirection is followed: either could give the URL away. */
-    private Optional<String> post(String secret, UUID id, Json body) throws IOException {
+    private Delivery post(String secret, UUID id, Json body) throws IOException {
         AlertSecret.Hook hook;
         try {
             hook = AlertSecret.Hook.parse(secret);
@@ -181,7 +192,7 @@ final class Channels implements Post {
                             throw new IOException(
                                     "it answered with HTTP status " + answer.statusCode());
                         }
-                        return Optional.empty();
+                        return Delivery.COMPLETE;
                     } finally {
                         client.shutdownNow();
                     }
@@ -189,9 +200,8 @@ final class Channels implements Post {
     }
 
     /** No cause is passed on: a library's words may have the secret in them. */
-    private Optional<String> inTime(String who, String secret, Callable<Optional<String>> sending)
-            throws IOException {
-        FutureTask<Optional<String>> task = new FutureTask<>(sending);
+    private <T> T inTime(String who, String secret, Callable<T> sending) throws IOException {
+        FutureTask<T> task = new FutureTask<>(sending);
         Thread.ofVirtual().name("alert-post").start(task);
         try {
             return task.get(limit.toMillis(), TimeUnit.MILLISECONDS);

@@ -34,6 +34,7 @@ final class Outbox {
     private final UUID id;
     private final Post post;
     private final OwnBook own;
+    private final DeferredMail deferred;
     private final Consumer<Command> record;
     private final Pacing pacing = new Pacing();
 
@@ -48,12 +49,16 @@ final class Outbox {
         this.id = id;
         this.post = post;
         this.own = own;
+        this.deferred = new DeferredMail(post);
         this.record = record;
     }
 
     /** Why it cannot send. A failure stands until something was sent. */
     Optional<MachineReport.Mute> mute() {
-        return lack.or(() -> failure);
+        return lack.or(() ->
+                Stream.concat(failure.stream(), deferred.problem().stream())
+                        .reduce((a, b) ->
+                                new MachineReport.Mute(a.alert(), a.why() + "; " + b.why())));
     }
 
     void drop() {
@@ -62,6 +67,7 @@ final class Outbox {
 
     void round(Resource resource, Situation situation, Duration now) {
         check(resource);
+        deferred.retryIfDue(resource, now);
         AlertBook shared = situation.state.alertBook(id);
         if (!unnoted.isEmpty() && shared.messages() >= unnoted.getLast().messages()) {
             unnoted = List.of();
@@ -109,6 +115,7 @@ final class Outbox {
                             over,
                             told.size() - ended.size(),
                             situation.leads());
+            deferred.retry(resource); // so that no alarm arrives after its all-clear
             if (send(resource, letter)) {
                 pacing.sent(letter, now);
                 note(situation, news, ended);
@@ -143,7 +150,9 @@ final class Outbox {
     /** Sends now, from any thread. @return whether anybody has got it */
     boolean send(Resource alert, Letter letter) {
         try {
-            failure = post.send(alert, letter).flatMap(why -> because(alert, why));
+            Post.Delivery delivery = post.send(alert, letter);
+            delivery.deferred().forEach(recipient -> deferred.add(recipient, letter));
+            failure = delivery.refusal().flatMap(why -> because(alert, why));
             lack = Optional.empty();
             LOG.info("Alert {} has told: {}", letter.alert(), letter.subject());
             return true;

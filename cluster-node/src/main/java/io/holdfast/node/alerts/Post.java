@@ -2,6 +2,7 @@ package io.holdfast.node.alerts;
 
 import io.holdfast.standard.Resource;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 
 /** How letters leave a node. What it throws is for people, and has no secret in it. Thread-safe. */
@@ -12,8 +13,17 @@ interface Post {
     /**
      * Sends, within a minute.
      *
-     * @return why some of its readers have not got it, while others have
      * @throws IOException when nobody is known to have it
      */
-    Optional<String> send(Resource alert, Letter letter) throws IOException;
+    Delivery send(Resource alert, Letter letter) throws IOException;
+
+    /**
+     * The outcome of a message that at least one recipient has got.
+     *
+     * @param refusal names the recipients who were refused for good
+     * @param deferred the recipients for whom the mail server asks for another try
+     */
+    record Delivery(Optional<String> refusal, List<String> deferred) {
+        static final Delivery COMPLETE = new Delivery(Optional.empty(), List.of());
+    }
 }

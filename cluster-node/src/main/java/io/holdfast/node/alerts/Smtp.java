@@ -1,8 +1,10 @@
 package io.holdfast.node.alerts;
 
+import io.holdfast.node.alerts.Post.Delivery;
 import io.holdfast.standard.AlertResource.Mail;
 import io.holdfast.standard.AlertResource.Tls;
 import io.holdfast.standard.Endpoint;
+import jakarta.mail.Address;
 import jakarta.mail.AuthenticationFailedException;
 import jakarta.mail.Authenticator;
 import jakarta.mail.Message;
@@ -23,19 +25,27 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.eclipse.angus.mail.smtp.SMTPTransport;
+import org.jspecify.annotations.Nullable;
 
 /** Sends a letter as plain text. Where TLS is asked for, the server's name is checked, and nothing goes without. */
 final class Smtp {
     private static final int CONNECT_MILLIS = 10_000;
+    private static final Pattern STATUS =
+            Pattern.compile("[2-5]\\d\\d(?:[ -][245]\\.\\d{1,3}\\.\\d{1,3})?");
+
+    /** An unsupported or too weak mechanism (RFC 4954), and the codes of Exchange Online. */
+    private static final Pattern PASSWORDS_OFF = Pattern.compile("(504|534).*|.* 5\\.7\\.(30|139)");
 
     private Smtp() {}
 
-    /** Blocks until it is done, or its virtual thread is interrupted. @return who was refused, when others were not */
-    static Optional<String> send(Mail mail, String password, SSLContext tls, Sendable letter)
+    /** Blocks until it is done, or its virtual thread is interrupted. With OAuth, the password is an access token. */
+    static Delivery send(Mail mail, String password, SSLContext tls, Sendable letter)
             throws IOException, MessagingException {
         Session session = session(mail, password, tls);
         MimeMessage message = new MimeMessage(session);
@@ -58,25 +68,53 @@ final class Smtp {
             } finally {
                 quit(transport);
             }
-            return Optional.empty();
+            return Delivery.COMPLETE;
         } catch (AuthenticationFailedException e) {
-            // Not in the server's words, which may repeat what it was sent.
-            throw new IOException(
-                    "it does not let user " + mail.user().orElse("") + " in with that password");
+            throw new IOException(loginRefused(mail, String.valueOf(e.getMessage())));
         } catch (SendFailedException e) {
             if (e.getValidSentAddresses() == null || e.getValidSentAddresses().length == 0) {
                 throw e;
             }
+            List<String> deferred = texts(e.getValidUnsentAddresses());
             List<String> refused = new ArrayList<>(mail.to());
-            Arrays.stream(e.getValidSentAddresses())
-                    .forEach(sent -> refused.remove(sent.toString()));
-            return Optional.of(
+            refused.removeAll(texts(e.getValidSentAddresses()));
+            refused.removeAll(deferred);
+            String refusal =
                     "mail server "
                             + mail.smtp()
                             + " refuses "
                             + String.join(", ", refused)
-                            + "; the others were told");
+                            + "; the others were told";
+            return new Delivery(
+                    refused.isEmpty() ? Optional.empty() : Optional.of(refusal), deferred);
         }
+    }
+
+    private static List<String> texts(Address @Nullable [] addresses) {
+        return addresses == null
+                ? List.of()
+                : Arrays.stream(addresses).map(Address::toString).toList();
+    }
+
+    /** Shows only the status codes of the reply, because its text may repeat the password. */
+    private static String loginRefused(Mail mail, String reply) {
+        Matcher codes = STATUS.matcher(reply);
+        String status = codes.lookingAt() ? codes.group().replace('-', ' ') : "no status";
+        boolean noMechanism = reply.startsWith("No authentication mechanisms");
+        String advice;
+        if (status.startsWith("4")) {
+            advice = "The failure is temporary";
+        } else if (mail.oauth().isPresent()) {
+            advice =
+                    noMechanism
+                            ? "It does not offer XOAUTH2"
+                            : "Check that the OAuth client may send from this mailbox";
+        } else if (noMechanism || PASSWORDS_OFF.matcher(status).matches()) {
+            advice = "Password logins may be switched off there: use --oauth-token-url, or a relay";
+        } else {
+            advice = "Check the password, and that password logins are allowed";
+        }
+        return "it does not let user " + mail.user().orElse("") + " in (" + status + "). " + advice;
     }
 
     private static void quit(SMTPTransport transport) {
@@ -92,7 +130,8 @@ final class Smtp {
         settings.setProperty("mail.from", mail.from());
         settings.setProperty("mail.smtp.host", mail.smtp().host());
         settings.setProperty("mail.smtp.auth", String.valueOf(mail.user().isPresent()));
-        settings.setProperty("mail.smtp.auth.mechanisms", "PLAIN LOGIN");
+        settings.setProperty(
+                "mail.smtp.auth.mechanisms", mail.oauth().isPresent() ? "XOAUTH2" : "PLAIN LOGIN");
         settings.setProperty(
                 "mail.smtp.starttls.required", String.valueOf(mail.tls() == Tls.STARTTLS));
         settings.setProperty("mail.smtp.ssl.checkserveridentity", "true");

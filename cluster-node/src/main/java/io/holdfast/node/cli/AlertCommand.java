@@ -186,7 +186,13 @@ final class AlertCommand {
         }
 
         private String read(AlertResource alert) throws IOException {
-            String what = alert.mail().map(m -> "password at " + m.smtp()).orElse("URL");
+            String what =
+                    alert.mail()
+                            .map(m ->
+                                    m.oauth().isPresent()
+                                            ? "client secret"
+                                            : "password at " + m.smtp())
+                            .orElse("URL");
             if (file == null) {
                 return Terminal.find()
                         .flatMap(t -> Optional.ofNullable(t.readPassword("The " + what + ": ")))

@@ -7,6 +7,7 @@ import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -19,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The password of an alert's mail, or the URL of its webhook. The {@code holdfast} command seals it for the key of each
@@ -36,9 +39,29 @@ public final class AlertSecret {
      * @param authorization the value of that header, if it wants one
      */
     public record Hook(URI url, Optional<String> authorization) {
-        /** Reads a secret: the URL, and perhaps the header in a second line. @throws FormatException that does not show it */
+        private static final Pattern WITH_LOGIN = Pattern.compile("(https?://)([^/?#]*)@(.*)");
+
+        /**
+         * Reads a secret: the URL, with {@code user:password@} in it or the header in a second line if it needs a login.
+         *
+         * @throws FormatException that does not show the secret
+         */
         public static Hook parse(String secret) {
-            List<String> lines = secret.strip().lines().map(String::strip).toList();
+            List<String> lines =
+                    secret.lines()
+                            .map(line ->
+                                    line.strip()
+                                            .replaceFirst("^([\"'])(.*)\\1$", "$2")
+                                            .replaceFirst("(?i)^authorization: *", ""))
+                            .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+                            .toList();
+            Matcher login = WITH_LOGIN.matcher(lines.size() == 1 ? lines.getFirst() : "");
+            if (login.matches()) {
+                lines =
+                        List.of(
+                                login.group(1) + login.group(3),
+                                basicAuthorization(login.group(2)));
+            }
             try {
                 URI url = new URI(lines.isEmpty() ? "" : lines.getFirst());
                 if (String.valueOf(url.getScheme()).matches("https?")
@@ -56,7 +79,21 @@ public final class AlertSecret {
                     "secret of a webhook",
                     "...",
                     0,
-                    "a line https://HOST/PATH, and perhaps a second one for the header Authorization");
+                    "a line https://HOST/PATH, and perhaps a second one for the header Authorization; or https://USER:PASSWORD@HOST/PATH, with / ? # in the password as %2F %3F %23");
+        }
+
+        private static String basicAuthorization(String userInfo) {
+            String escaped = userInfo.replaceAll("%(?!\\p{XDigit}{2})", "%25").replace("+", "%2B");
+            String login =
+                    URLDecoder.decode(escaped, StandardCharsets.UTF_8)
+                            + (userInfo.contains(":") ? "" : ":");
+            return "Basic "
+                    + Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
+        }
+
+        /** The form that every release reads. */
+        private String storedForm() {
+            return url + authorization.map(value -> "\n" + value).orElse("");
         }
 
         /** Host and port, which are no secret. */
@@ -74,14 +111,15 @@ public final class AlertSecret {
      */
     public static Resource seal(
             Resource alert, String secret, Map<String, PublicKey> nodes, SecureRandom random) {
-        byte[] bytes = secret.getBytes(StandardCharsets.UTF_8);
+        boolean isHook = AlertResource.of(alert).mail().isEmpty();
+        byte[] bytes =
+                (isHook ? Hook.parse(secret).storedForm() : secret)
+                        .getBytes(StandardCharsets.UTF_8);
         if (bytes.length == 0 || bytes.length > KeySlot.MAX_SECRET_BYTES) {
             throw new FormatException(
                     "secret", "...", 0, "1 to " + KeySlot.MAX_SECRET_BYTES + " bytes");
         }
-        if (AlertResource.of(alert).mail().isEmpty()) {
-            var _ = Hook.parse(secret);
-        }
+
         Map<String, String> free = new TreeMap<>(alert.optional());
         free.keySet().removeIf(key -> key.startsWith(FIELD));
         nodes.forEach((node, key) ->
@@ -141,7 +179,18 @@ public final class AlertSecret {
         String destination =
                 AlertResource.of(alert)
                         .mail()
-                        .map(m -> "mail " + m.smtp() + " " + m.user().orElse(""))
+                        .map(m ->
+                                "mail "
+                                        + m.smtp()
+                                        + " "
+                                        + m.user().orElse("")
+                                        + m.oauth()
+                                                .map(o ->
+                                                        "\noauth "
+                                                                + o.tokenUrl()
+                                                                + " "
+                                                                + o.clientId())
+                                                .orElse(""))
                         .orElse("webhook");
         try {
             return MessageDigest.getInstance("SHA-256")

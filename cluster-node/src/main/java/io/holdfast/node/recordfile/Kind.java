@@ -254,6 +254,15 @@ public enum Kind {
                     "Mail: starttls, implicit or none. Default: implicit at port 465, else starttls."),
             Field.optional("user", "USER", "Mail: who logs in. The password is its secret."),
             Field.optional(
+                    "oauthTokenUrl",
+                    "URL",
+                    "Mail: log in with OAuth (XOAUTH2), with tokens from this endpoint. The alert's secret is then the client secret."),
+            Field.optional("oauthClientId", "ID", "Mail: the client id for OAuth."),
+            Field.optional(
+                    "oauthScope",
+                    "SCOPE",
+                    "Mail: the scope for OAuth. Default: that of Exchange Online."),
+            Field.optional(
                     "program",
                     "PROGRAM",
                     "Its name in the folder data/hooks of each node. It reads the message as JSON."),

@@ -34,12 +34,15 @@ import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
@@ -48,6 +51,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.subethamail.smtp.AuthenticationHandler;
+import org.subethamail.smtp.AuthenticationHandlerFactory;
+import org.subethamail.smtp.MessageContext;
+import org.subethamail.smtp.RejectException;
 import org.subethamail.smtp.auth.EasyAuthenticationHandlerFactory;
 import org.subethamail.smtp.auth.LoginFailedException;
 import org.subethamail.smtp.helper.SimpleMessageListener;
@@ -57,6 +64,7 @@ import org.subethamail.smtp.server.SMTPServer;
 class ChannelsTest {
     private static final String HOST = "127.0.0.1";
     private static final String SECRET = "s3cret-w0rd";
+    private static final String TOKEN = "eyJ0".repeat(150);
     private static final String EVIL =
             "Grüße\r\nBcc: thief@evil.example\r\n.\r\n<!channel> [pay](https://evil.example) \"$(id)\0";
     private static final TestPki PKI = new TestPki(new UUID(1, 1));
@@ -93,7 +101,7 @@ class ChannelsTest {
     }
 
     private Optional<String> send(Resource alert) throws IOException {
-        return new Channels("l1", data, KEYS.getPrivate(), limit).send(alert, LETTER);
+        return new Channels("l1", data, KEYS.getPrivate(), limit).send(alert, LETTER).refusal();
     }
 
     private void fails(Resource alert, String why) {
@@ -401,5 +409,165 @@ class ChannelsTest {
                 .isEqualTo(LETTER.json());
         Files.writeString(page, "#!/bin/sh\nexit 3\n");
         fails(alert, "exit code 3");
+    }
+
+    /** Like Exchange Online: password logins are switched off, and XOAUTH2 takes the mailbox with an access token. */
+    private Resource exchange() throws Exception {
+        String expected =
+                "AUTH XOAUTH2 "
+                        + Base64.getEncoder()
+                                .encodeToString(
+                                        ("user=ada\1auth=Bearer " + TOKEN + "\1\1")
+                                                .getBytes(StandardCharsets.UTF_8));
+        SMTPServer server =
+                SMTPServer.port(0)
+                        .bindAddress(InetAddress.getLoopbackAddress())
+                        .hostName("mail")
+                        .insertReceivedHeaders(false)
+                        .requireTLS()
+                        .requireAuth()
+                        .startTlsSocketFactory(certified(HOST))
+                        .messageHandler((_, _, to, _) -> got.add(to))
+                        .authenticationHandlerFactory(
+                                new AuthenticationHandlerFactory() {
+                                    @Override
+                                    public List<String> getAuthenticationMechanisms() {
+                                        return List.of("LOGIN", "XOAUTH2");
+                                    }
+
+                                    @Override
+                                    public AuthenticationHandler create() {
+                                        return new AuthenticationHandler() {
+                                            @Override
+                                            public Optional<String> auth(
+                                                    String line, MessageContext context)
+                                                    throws RejectException {
+                                                if (!line.equals(expected)) {
+                                                    throw new RejectException(
+                                                            535,
+                                                            (line.contains("XOAUTH2")
+                                                                            ? "5.7.3 "
+                                                                            : "5.7.139 ")
+                                                                    + SECRET);
+                                                }
+                                                return Optional.empty();
+                                            }
+
+                                            @Override
+                                            public Object getIdentity() {
+                                                return "ada";
+                                            }
+                                        };
+                                    }
+                                })
+                        .build();
+        server.start();
+        servers.add(server::stop);
+        return mail(server.getPortAllocated(), "starttls");
+    }
+
+    /** Like the token endpoint of Entra ID. */
+    private String tokenUrl() throws Exception {
+        Set<String> expected =
+                Set.of(
+                        "grant_type=client_credentials",
+                        "client_id=app",
+                        "client_secret=" + SECRET + "%2B",
+                        "scope=https%3A%2F%2Foutlook.office365.com%2F.default");
+        HttpsServer server =
+                HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.setHttpsConfigurator(new HttpsConfigurator(certified(HOST)));
+        server.createContext(
+                "/token",
+                call -> {
+                    String form =
+                            new String(
+                                    call.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+                    boolean valid = Set.of(form.split("&", -1)).equals(expected);
+                    String answer =
+                            valid
+                                    ? "{\"token_type\":\"Bearer\",\"expires_in\":3599,\"access_token\":\""
+                                            + TOKEN
+                                            + "\"}"
+                                    : "{\"error\":\"invalid_client\",\"error_description\":\"AADSTS7000215: "
+                                            + form
+                                            + "\"}";
+                    call.sendResponseHeaders(valid ? 200 : 401, 0);
+                    call.getResponseBody().write(answer.getBytes(StandardCharsets.UTF_8));
+                    call.close();
+                });
+        server.start();
+        servers.add(() -> server.stop(0));
+        return "https://" + HOST + ":" + server.getAddress().getPort() + "/token";
+    }
+
+    @Test
+    void aRefusedLoginShowsTheStatusAndDoesNotBlameThePassword() throws Exception {
+        Resource alert = exchange();
+        fails(alert, "535 5.7.139");
+        fails(alert, "--oauth-token-url");
+    }
+
+    @Test
+    void logsInWithOAuthClientCredentials() throws Exception {
+        Resource alert =
+                sealed(
+                        with(with(exchange(), "oauthTokenUrl", tokenUrl()), "oauthClientId", "app"),
+                        SECRET + "+");
+        assertThat(send(alert)).isEmpty();
+        assertThat(got).containsExactly("ops@example.org");
+        fails(sealed(alert, SECRET), "HTTP status 401 invalid_client AADSTS7000215");
+        fails(sealed(with(alert, "user", "bob"), SECRET + "+"), "535 5.7.3");
+        assertThat(AlertSecret.isMissing(with(alert, "oauthTokenUrl", "https://other.example/")))
+                .isTrue();
+        assertThat(
+                        AlertSecret.isMissing(
+                                with(with(alert, "oauthTokenUrl", ""), "oauthClientId", "")))
+                .isTrue();
+        assertThatThrownBy(() ->
+                        AlertSecret.isMissing(
+                                with(alert, "oauthTokenUrl", "http://other.example/")))
+                .hasMessageContaining("https://");
+    }
+
+    @Test
+    void addressesAreTakenAsMailProgramsShowThem() {
+        Function<String, Resource> to =
+                text ->
+                        alert(
+                                Map.of(
+                                        "via",
+                                        "mail",
+                                        "smtp",
+                                        "mail:25",
+                                        "from",
+                                        "Backup <backup@x>",
+                                        "to",
+                                        text));
+        assertThat(
+                        to.apply(
+                                        "\"Doe, J. (j@home)\" <a@x>, b@x; Müller, Eva <c@x>\nmailto:d@x e@x (Night shift);")
+                                .info())
+                .containsEntry("from", "backup@x")
+                .containsEntry("to", "a@x\nb@x\nc@x\nd@x\ne@x");
+        for (String wrong : List.of("a@x, ops", "ops, a@x", "Ops <a@x", ",", "a@x@y")) {
+            assertThatThrownBy(() -> to.apply(wrong)).as(wrong).isInstanceOf(FormatException.class);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "https://ops:p%40s+s@h/in?a=b@c",
+                "https://ops:p@s+s@h/in?a=b@c",
+                "\"https://h/in?a=b@c\"\n\nauthorization: Basic b3BzOnBAcytz"
+            })
+    void aWebhooksPasswordIsSealedInTheFormThatOlderNodesRead(String secret) {
+        assertThat(
+                        AlertSecret.open(
+                                sealed(alert(Map.of("via", "webhook")), secret),
+                                "l1",
+                                KEYS.getPrivate()))
+                .contains("https://h/in?a=b@c\nBasic b3BzOnBAcytz");
     }
 }

@@ -2,6 +2,7 @@ package io.holdfast.node.alerts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.record.TestCluster;
@@ -16,7 +17,11 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -28,9 +33,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.subethamail.smtp.DropConnectionException;
+import org.subethamail.smtp.helper.SimpleMessageListener;
+import org.subethamail.smtp.internal.command.ReceiptCommand;
+import org.subethamail.smtp.internal.server.BaseCommand;
+import org.subethamail.smtp.server.SMTPServer;
+import org.subethamail.smtp.server.Session;
 
 /** Who is told what and when, with the real record and a clock that is turned by hand. */
 class TellerTest {
@@ -43,6 +56,7 @@ class TellerTest {
     private final List<Letter> sent = new ArrayList<>();
     private final Map<String, Teller> tellers = new HashMap<>();
     private final Set<String> broken = new HashSet<>();
+    private Post post = new Kept();
     private int attempts;
     private boolean writable = true;
     private Duration now = Duration.ZERO;
@@ -66,13 +80,13 @@ class TellerTest {
         public void check(Resource alert) {}
 
         @Override
-        public Optional<String> send(Resource alert, Letter letter) throws IOException {
+        public Delivery send(Resource alert, Letter letter) throws IOException {
             if (broken.contains(alert.name()) || letter.json().print().contains(SPAM)) {
                 attempts++;
                 throw new IOException("it is down");
             }
             sent.add(letter);
-            return Optional.empty();
+            return Delivery.COMPLETE;
         }
     }
 
@@ -90,7 +104,7 @@ class TellerTest {
                         new Teller(
                                 id,
                                 folder.resolve(id),
-                                new Kept(),
+                                post,
                                 this::write,
                                 Runnable::run,
                                 () -> Instant.EPOCH.plus(cluster.now(), ChronoUnit.MICROS)));
@@ -328,5 +342,88 @@ class TellerTest {
         }
         assertThat(sent).hasSize(Pacing.BURST + 6);
         assertThat(during(2, need("damage", "store of site dr"))).hasSize(1);
+    }
+
+    @Test
+    void aGreylistedRecipientGetsTheSameMessagesLaterAndInOrder() throws Exception {
+        Set<String> greylisted = ConcurrentHashMap.newKeySet();
+        Map<String, List<String>> messageIds = new ConcurrentHashMap<>();
+        SimpleMessageListener inbox =
+                new SimpleMessageListener() {
+                    @Override
+                    public boolean accept(String from, String to) {
+                        return !to.startsWith("gone");
+                    }
+
+                    @Override
+                    public void deliver(String from, String to, InputStream mail)
+                            throws IOException {
+                        new String(mail.readAllBytes(), StandardCharsets.UTF_8)
+                                .lines()
+                                .filter(line -> line.startsWith("Message-ID:"))
+                                .forEach(
+                                        messageIds.computeIfAbsent(
+                                                        to, _ -> new CopyOnWriteArrayList<>())
+                                                ::add);
+                    }
+                };
+        SMTPServer server =
+                SMTPServer.port(0)
+                        .bindAddress(InetAddress.getLoopbackAddress())
+                        .hostName("mail")
+                        .insertReceivedHeaders(false)
+                        .simpleMessageListener(inbox)
+                        .build();
+        server.getCommandHandler()
+                .addCommand(
+                        new BaseCommand("RCPT", "Greylists.") {
+                            @Override
+                            public void execute(String line, Session session)
+                                    throws IOException, DropConnectionException {
+                                if (greylisted.stream().anyMatch(line::contains)) {
+                                    session.sendResponse("450 4.2.0 Greylisted");
+                                } else {
+                                    new ReceiptCommand().execute(line, session);
+                                }
+                            }
+                        });
+        server.start();
+        try {
+            Map<String, String> mail =
+                    Map.of(
+                            "via",
+                            "mail",
+                            "to",
+                            "a@x\nb@x\ngone@x",
+                            "from",
+                            "backup@x",
+                            "tls",
+                            "none",
+                            "smtp",
+                            "127.0.0.1:" + server.getPortAllocated());
+            cluster =
+                    TestCluster.create()
+                            .put(
+                                    Kind.ALERT.resource(
+                                            new UUID(7, 7), "ops", mail, "", Optional.empty()));
+            post =
+                    new Channels(
+                            "l1",
+                            folder,
+                            CertificateAuthority.generateKeyPair(new SecureRandom()).getPrivate(),
+                            Duration.ofMinutes(2));
+            greylisted.add("b@x");
+            during(4, DISK);
+            String status = teller().mute().getFirst().why();
+            during(2);
+            assertThat(messageIds).containsOnlyKeys("a@x");
+            greylisted.clear();
+            during(10);
+            assertThat(messageIds.get("b@x")).hasSize(2).isEqualTo(messageIds.get("a@x"));
+            assertThat(status).contains("refuses gone@x;", "defers b@x");
+            assertThat(teller().mute().getFirst().why()).contains("gone@x").doesNotContain("b@x");
+        } finally {
+            server.stop();
+        }
     }
 }
