@@ -79,7 +79,7 @@ final class Server {
                 throw new JobFailed(
                         file + " has a line that is not KEY = VALUE, with one of " + KEYS);
             }
-            server.settings.put(parts[0].strip(), parts[1].strip());
+            server.settings.put(parts[0].strip(), ConfValues.read(parts[0].strip(), parts[1]));
         }
         if (server.settings.containsKey("password")
                 && !Collections.disjoint(

@@ -1,0 +1,31 @@
+package io.holdfast.agent.database;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ServerConfTest {
+    @Test
+    void readsQuotesCommentsAndUtf16ButTakesThePasswordLiterally(@TempDir Path home)
+            throws IOException {
+        Path folder = Files.createDirectory(home.resolve("databases"));
+        String text =
+                "host =\u00a0db1  # checked\r\nuser = \"a # b\" ; ours\r\nlogs = /Disk #2\r\npassword = 'grün' # x\r\n";
+        Path file =
+                Files.writeString(folder.resolve("postgres.conf"), text, StandardCharsets.UTF_16);
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+        Server server = Server.named(home, "postgres", Server.MAIN);
+        assertThat(
+                        Stream.of("host", "user", "logs", "password")
+                                .map(key -> server.get(key).orElseThrow()))
+                .containsExactly("db1", "a # b", "/Disk #2", "'grün' # x");
+    }
+}
