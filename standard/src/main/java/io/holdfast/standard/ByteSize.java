@@ -64,6 +64,8 @@ public final class ByteSize {
 
     /** The shortest text that {@link #parse} reads as this number. */
     public static String of(long bytes) {
+        String shortest = Long.toString(bytes);
+        int largestUnit = 0;
         for (long each : new long[] {1000, 1024}) {
             long rest = bytes;
             int unit = 0;
@@ -71,12 +73,16 @@ public final class ByteSize {
                 rest /= each;
                 unit++;
             }
-            if (unit > 0) {
-                return rest
-                        + (unit == 1 && each == 1000 ? "k" : UNITS.substring(unit - 1, unit))
-                        + (each == 1000 ? "B" : "iB");
+            if (unit > largestUnit) {
+                largestUnit = unit;
+                shortest =
+                        rest
+                                + (unit == 1 && each == 1000
+                                        ? "k"
+                                        : UNITS.substring(unit - 1, unit))
+                                + (each == 1000 ? "B" : "iB");
             }
         }
-        return Long.toString(bytes);
+        return shortest;
     }
 }

@@ -106,7 +106,9 @@ public record Retention(
             Matcher counted = COUNTED.matcher(Letters.lower(clause));
             if (!counted.matches()) {
                 if (keepFor.isPresent()) {
-                    throw refuse(clause, "one duration only");
+                    throw refuse(
+                            clause,
+                            clause.isEmpty() ? "a clause after each comma" : "one duration only");
                 }
                 keepFor = Optional.of(duration(clause));
                 continue;

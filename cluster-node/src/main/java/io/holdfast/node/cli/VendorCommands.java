@@ -18,6 +18,7 @@ import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
@@ -236,7 +237,18 @@ final class VendorCommands {
 
         @Override
         public Integer call() throws IOException {
-            Manifest manifest = Manifest.parse(Files.readString(dir.resolve(Manifest.FILE)));
+            byte[] saved = Files.readAllBytes(dir.resolve(Manifest.FILE));
+            String text = TextFiles.decode(saved);
+            if (!text.lines()
+                    .toList()
+                    .equals(new String(saved, StandardCharsets.UTF_8).lines().toList())) {
+                // The file is signed as it is, and agents read it as UTF-8.
+                throw new Problem(
+                        ExitCode.USAGE,
+                        dir.resolve(Manifest.FILE) + " is not plain UTF-8.",
+                        "Save it as UTF-8 without a byte order mark.");
+            }
+            Manifest manifest = Manifest.parse(text);
             Path file =
                     out != null
                             ? out

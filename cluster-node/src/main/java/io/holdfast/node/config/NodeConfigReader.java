@@ -6,6 +6,7 @@ import io.holdfast.agent.storage.StorageLimits;
 import io.holdfast.node.config.ConfigException.Problem;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Letters;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
@@ -197,7 +198,7 @@ final class NodeConfigReader {
 
     private static Optional<Site> siteOf(String word) {
         try {
-            return Optional.of(Site.ofWord(word));
+            return Optional.of(Site.ofWord(Letters.lower(word)));
         } catch (FormatException e) {
             return Optional.empty();
         }

@@ -96,12 +96,7 @@ public final class YamlSection {
             }
         } catch (MarkedYAMLException e) {
             int line = e.getProblemMark() == null ? 1 : e.getProblemMark().getLine() + 1;
-            String hint =
-                    String.valueOf(e.getMessage()).contains("alias")
-                            ? ". Put what begins with * in quotes"
-                            : String.valueOf(e.getMessage()).contains("scanning a tag")
-                                    ? ". Put what begins with ! in quotes"
-                                    : "";
+            String hint = hint(String.valueOf(e.getMessage()), text);
             throw new ConfigException(
                     file,
                     List.of(
@@ -117,6 +112,21 @@ public final class YamlSection {
                     file, List.of(new ConfigException.Problem(1, "expected " + what)));
         }
         return new YamlSection("", 1, mapping, problems);
+    }
+
+    private static String hint(String error, String text) {
+        if (error.contains("alias")) {
+            return ". Put what begins with * in quotes";
+        }
+        if (error.contains("scanning a tag")) {
+            return ". Put what begins with ! in quotes";
+        }
+        int space = text.indexOf('\u00a0');
+        return space < 0
+                ? ""
+                : ". Line "
+                        + text.substring(0, space + 1).lines().count()
+                        + " has a no-break space; replace it with a plain one";
     }
 
     /** YAML takes a leading {@code !} for a tag and drops it, which would turn an exclude pattern into its opposite. */

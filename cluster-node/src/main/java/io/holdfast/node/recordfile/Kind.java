@@ -3,6 +3,7 @@ package io.holdfast.node.recordfile;
 import io.holdfast.node.init.ClusterInit;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Letters;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFields;
@@ -11,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 
@@ -297,6 +299,10 @@ public enum Kind {
     /** Begins the same in the record. Every other free field is a program's: a client's keys are there. */
     private static final String KEPT_NOTE = "note.";
 
+    /** The fields whose values are keywords, in any letter case. */
+    private static final Set<String> KEYWORDS =
+            Set.of("level", "greenAt", "site", "via", "tls", "severity");
+
     private static final String REGION = "region";
 
     private final Resource.Type type;
@@ -433,7 +439,7 @@ public enum Kind {
             if (key.startsWith(NOTE)) {
                 free.put(KEPT_NOTE + key.substring(NOTE.length()), value);
             } else if (fields.stream().anyMatch(f -> f.key().equals(key))) {
-                info.put(place(key), value);
+                info.put(place(key), KEYWORDS.contains(key) ? Letters.lower(value) : value);
             }
         });
         String category = "";

@@ -291,4 +291,10 @@ class RecordFileTest {
                 .asString()
                 .contains("one path");
     }
+
+    @Test
+    void namesANoBreakSpace() {
+        assertThatThrownBy(() -> RecordFile.parse("f", "groups:\n  a:\u00a0b\n  c: d\n"))
+                .hasMessageContaining("Line 2 has a no-break space");
+    }
 }

@@ -54,6 +54,8 @@ class TypedValuesTest {
                     POLICY | quota | 500\u00a0gb | 500GB
                     POLICY | quota | 1.1TiB | 1209462790kB
                     POLICY | quota | 1PB | 1000TB
+                    POLICY | quota | 500 GiB | 500GiB
+                    ALERT | tls | STARTTLS | starttls
                     POLICY | quota | None | none
                     POLICY | maxShrink | 20 % | 20
                     SCHEDULE | cron | 1:30 | 30 1 * * *
