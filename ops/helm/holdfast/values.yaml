@@ -18,6 +18,12 @@ service:
   annotations: {}
   ports: {rest: 8443, console: 8444, join: 8445, raft: 9871, site: 9872, catalog: 9873, storage: 6543, dr-storage: 3456}
 
+# For a bucket without a key file. On EKS, annotate it with eks.amazonaws.com/role-arn.
+serviceAccount:
+  create: false
+  name: "" # default: the release's name if it is created, else the namespace's default
+  annotations: {}
+
 # Keys, record, catalog and every backup of the node. It outlives the release.
 volume:
   size: 100Gi

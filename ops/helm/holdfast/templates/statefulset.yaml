@@ -19,6 +19,9 @@ spec:
     metadata:
       labels: {{- include "holdfast.labels" . | nindent 8 }}
     spec:
+      {{- if or (.Values.serviceAccount).create (.Values.serviceAccount).name }}
+      serviceAccountName: {{ .Values.serviceAccount.name | default .Release.Name | quote }}
+      {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 60
