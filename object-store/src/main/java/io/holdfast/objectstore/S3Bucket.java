@@ -2,6 +2,7 @@ package io.holdfast.objectstore;
 
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
+import io.holdfast.chunk.bucket.KeySource;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -63,6 +64,7 @@ final class S3Bucket implements Bucket {
 
     private volatile @Nullable Kind kind;
     private volatile boolean conditional = true;
+    private volatile boolean listsWrittenIds = true;
 
     S3Bucket(S3Client s3, BucketSettings settings, Meter meter) {
         this.s3 = s3;
@@ -95,8 +97,14 @@ final class S3Bucket implements Bucket {
         return settings.location().key(key);
     }
 
-    private static @Nullable String id(String version) {
-        return version.equals(NEWEST) ? null : version;
+    /** What a request names. Maps from 0.2 may have an id from a server that keeps no versions. */
+    private @Nullable String id(String version) throws IOException {
+        return version.equals(NEWEST) || !kind().versions() ? null : version;
+    }
+
+    /** The version of a new object. R2 and Garage return an id although they keep no versions. */
+    private String written(String id) throws IOException {
+        return listsWrittenIds ? version(id(id)) : NEWEST;
     }
 
     private static String version(@Nullable String id) {
@@ -107,14 +115,27 @@ final class S3Bucket implements Bucket {
 
     private Kind kind() throws IOException {
         Kind known = kind;
-        if (known == null) {
-            boolean versions = call("use", "s3:GetBucketVersioning", this::keepsVersions);
-            boolean locks =
-                    versions && call("use", "s3:GetBucketObjectLockConfiguration", this::canLock);
-            known = new Kind(versions, locks);
-            kind = known;
-        }
-        return known;
+        return known == null ? askKind() : known;
+    }
+
+    /** The bucket's owner can switch on versioning and object lock at any time. */
+    private Kind askKind() throws IOException {
+        boolean versions = call("use", "s3:GetBucketVersioning", this::keepsVersions);
+        boolean locks =
+                versions && call("use", "s3:GetBucketObjectLockConfiguration", this::canLock);
+        Kind now = new Kind(versions, locks);
+        kind = now;
+        return now;
+    }
+
+    @Override
+    public boolean hasObjectLock() throws IOException {
+        return askKind().locks();
+    }
+
+    @Override
+    public KeySource keySource() {
+        return settings.credentials().isPresent() ? KeySource.FILE : MachineKey.source();
     }
 
     private boolean keepsVersions() {
@@ -144,13 +165,17 @@ final class S3Bucket implements Bucket {
     /** Some servers take the condition of a put and write all the same, so the probe looks at what has become of it. */
     @Override
     public Abilities probe() throws IOException {
-        boolean locks = kind().locks();
+        boolean locks = hasObjectLock();
         String key = "probe/" + UUID.randomUUID();
-        var _ = call("write to", "s3:PutObject", () -> put(key, new byte[] {1}, false));
+        String id = call("write to", "s3:PutObject", () -> put(key, new byte[] {1}, false));
         boolean refused = call("write to", "s3:PutObject", () -> refusesToWriteOver(key));
         conditional = Arrays.equals(read(key, NEWEST, 0, 1), new byte[] {1}) && refused;
         List<Item> probes = new ArrayList<>();
         list(key, probes::add);
+        listsWrittenIds =
+                id.equals(NEWEST)
+                        || probes.isEmpty()
+                        || probes.stream().anyMatch(probe -> probe.version().equals(id));
         for (Item probe : probes) {
             var _ = delete(probe.key(), probe.version());
         }
@@ -177,9 +202,10 @@ final class S3Bucket implements Bucket {
                 "s3:PutObject",
                 () -> {
                     try {
-                        return bytes > PART_BYTES
-                                ? putInParts(key, bytes, source)
-                                : put(key, part(source, 0, bytes), conditional);
+                        return written(
+                                bytes > PART_BYTES
+                                        ? putInParts(key, bytes, source)
+                                        : put(key, part(source, 0, bytes), conditional));
                     } catch (S3Exception e) {
                         if (e.statusCode() != PRECONDITION_FAILED) {
                             throw e;
@@ -194,7 +220,7 @@ final class S3Bucket implements Bucket {
     /** A try before this one may have arrived without its answer; or a thief has guessed the key. Answers the version. */
     private String requireSame(String key, HeadObjectResponse there, long bytes, Source source)
             throws IOException {
-        String version = version(there.versionId());
+        String version = written(version(there.versionId()));
         boolean same = there.contentLength() == bytes;
         for (long at = 0; same && at < bytes; at += PART_BYTES) {
             same = Arrays.equals(read(key, version, at, PART_BYTES), part(source, at, bytes));
@@ -313,16 +339,17 @@ final class S3Bucket implements Bucket {
 
     @Override
     public byte[] read(String key, String version, long offset, int length) throws IOException {
+        String id = id(version);
         return call(
                 "read from",
-                version.equals(NEWEST) ? "s3:GetObject" : "s3:GetObjectVersion",
+                id == null ? "s3:GetObject" : "s3:GetObjectVersion",
                 () -> {
                     try {
                         return s3.getObject(
                                 r ->
                                         r.bucket(name)
                                                 .key(whole(key))
-                                                .versionId(id(version))
+                                                .versionId(id)
                                                 .range(
                                                         "bytes="
                                                                 + offset
@@ -360,7 +387,7 @@ final class S3Bucket implements Bucket {
 
     @Override
     public void list(String prefix, Consumer<Item> each) throws IOException {
-        boolean versions = kind().versions();
+        boolean versions = askKind().versions();
         String permission = versions ? "s3:ListBucketVersions" : "s3:ListBucket";
         Iterator<Item> items =
                 call(
@@ -404,6 +431,7 @@ final class S3Bucket implements Bucket {
         if (lockedUntil(key, version).filter(end -> !end.isBefore(until)).isPresent()) {
             return;
         }
+        String id = id(version);
         ObjectLockRetention retention =
                 ObjectLockRetention.builder()
                         .mode(ObjectLockRetentionMode.COMPLIANCE)
@@ -417,11 +445,12 @@ final class S3Bucket implements Bucket {
                                 s3.putObjectRetention(r ->
                                         r.bucket(name)
                                                 .key(whole(key))
-                                                .versionId(id(version))
+                                                .versionId(id)
                                                 .retention(retention)));
     }
 
     private Optional<Instant> lockedUntil(String key, String version) throws IOException {
+        String id = id(version);
         return call(
                 "read a lock in",
                 "s3:GetObjectRetention",
@@ -431,7 +460,7 @@ final class S3Bucket implements Bucket {
                                         s3.getObjectRetention(r ->
                                                         r.bucket(name)
                                                                 .key(whole(key))
-                                                                .versionId(id(version)))
+                                                                .versionId(id))
                                                 .retention())
                                 .map(ObjectLockRetention::retainUntilDate);
                     } catch (S3Exception e) {
@@ -446,6 +475,7 @@ final class S3Bucket implements Bucket {
     /** Asks for the lock first: a refusal does not say whether a lock or a permission is the reason. */
     @Override
     public boolean delete(String key, String version) throws IOException {
+        String id = id(version);
         try {
             if (kind().locks() && lockedUntil(key, version).filter(this::lasts).isPresent()) {
                 return false;
@@ -453,10 +483,10 @@ final class S3Bucket implements Bucket {
             var _ =
                     call(
                             "delete from",
-                            version.equals(NEWEST) ? "s3:DeleteObject" : "s3:DeleteObjectVersion",
+                            id == null ? "s3:DeleteObject" : "s3:DeleteObjectVersion",
                             () ->
-                                    s3.deleteObject(r ->
-                                            r.bucket(name).key(whole(key)).versionId(id(version))));
+                                    s3.deleteObject(
+                                            r -> r.bucket(name).key(whole(key)).versionId(id)));
         } catch (NoSuchFileException e) {
             // Then it is gone already.
         }

@@ -14,7 +14,6 @@ import java.time.Duration;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
@@ -65,7 +64,7 @@ public final class S3Opener implements Bucket.Opener {
         AwsCredentialsProvider keys =
                 settings.credentials()
                         .<AwsCredentialsProvider>map(KeyFile::new)
-                        .orElseGet(() -> DefaultCredentialsProvider.builder().build());
+                        .orElseGet(MachineKey::provider);
         S3ClientBuilder client =
                 S3Client.builder()
                         .httpClientBuilder(http)

@@ -5,12 +5,14 @@ import java.io.InterruptedIOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.security.cert.CertificateException;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
+import software.amazon.awssdk.services.sts.model.StsException;
 
 /**
  * Says why a call has failed, and what to look at. Of a server's answer it repeats the status and the code alone:
@@ -40,6 +42,21 @@ final class Words {
                 settings.endpoint()
                         .map(Object::toString)
                         .orElse("Amazon S3 in " + settings.region());
+        if (e instanceof StsException answer) {
+            return "STS gives this machine no key; check the role and its trust policy (%d %s)"
+                    .formatted(answer.statusCode(), code(answer));
+        }
+        if (settings.credentials().isEmpty()
+                && MachineKey.usesWebIdentity()
+                && !(e instanceof AwsServiceException)) {
+            if (e.getCause() instanceof FileSystemException token) {
+                return "the web identity token "
+                        + token.getFile()
+                        + " cannot be read: "
+                        + of(token);
+            }
+            server += " or STS";
+        }
         if (e instanceof AwsServiceException answer) {
             String said = (answer.statusCode() + " " + code(answer)).strip();
             return refusal(answer, server, settings, permission) + " (" + said + ")";

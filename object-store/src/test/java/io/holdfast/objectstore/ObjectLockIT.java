@@ -2,7 +2,6 @@ package io.holdfast.objectstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Samples;
@@ -20,10 +19,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -39,10 +38,6 @@ class ObjectLockIT extends BucketContractTest {
 
     @BeforeAll
     static void start(@TempDir Path temp) throws Exception {
-        assumeTrue(
-                Stream.of(System.getenv("PATH").split(":"))
-                        .anyMatch(folder -> Files.isExecutable(Path.of(folder, "minio"))),
-                "minio is not on the PATH; conda-forge has it as minio-server");
         server = S3Server.minio(temp);
     }
 
@@ -66,6 +61,56 @@ class ObjectLockIT extends BucketContractTest {
     @Test
     void locksHold() throws IOException {
         aLockKeepsItsVersionAndNeverGetsShorter();
+    }
+
+    @Test
+    void versioningThatIsSwitchedOnLaterIsNoticed() throws IOException {
+        try (S3Client owner = server.client()) {
+            owner.createBucket(r -> r.bucket("later"));
+            bucket.close();
+            bucket =
+                    S3Server.OPENER.open(
+                            BucketSettings.parse(
+                                    server.settings()
+                                            .text()
+                                            .replace("s3://backups", "s3://later")));
+            assertThat(bucket.probe().locks()).isFalse();
+            String before = create("packs/a", "a");
+            owner.putBucketVersioning(
+                    r -> r.bucket("later").versioningConfiguration(v -> v.status("Enabled")));
+            String unnoticed = create("packs/b", "b");
+            assertThat(list("")).hasSize(2);
+            String after = create("packs/c", "c");
+
+            assertThat(list("").getLast().version()).isEqualTo(after).isNotEqualTo(Bucket.NEWEST);
+            assertThat(read("packs/a", before, 0, 1) + read("packs/b", unnoticed, 0, 1))
+                    .isEqualTo("ab");
+            for (Bucket.Item item : list("")) {
+                assertThat(bucket.delete(item.key(), item.version())).isTrue();
+            }
+            assertThat(owner.listObjectVersions(r -> r.bucket("later")).versions()).isEmpty();
+        }
+    }
+
+    @Test
+    void idsThatNoListingHasAreNotKept() throws IOException {
+        try (Weather weather = new Weather(server.port)) {
+            Weather.Fault madeUp =
+                    (request, real) ->
+                            real.apply(request)
+                                    .replaceFirst("(?i)x-amz-version-id: ", "$0made-up-");
+            weather.next.addAll(Collections.nCopies(30, madeUp));
+            bucket.close();
+            bucket =
+                    S3Server.OPENER.open(
+                            BucketSettings.parse(
+                                    server.settings()
+                                            .text()
+                                            .replace(":" + server.port, ":" + weather.port())));
+            assertThat(bucket.probe().locks()).isTrue();
+
+            assertThat(read("a", create("a", "abc"), 0, 3)).isEqualTo("abc");
+        }
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.holdfast.objectstore;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
 import io.holdfast.standard.BucketLocation;
@@ -30,14 +32,18 @@ public final class S3Server implements AutoCloseable {
     private final Path key;
     private final Process process;
 
-    private S3Server(Path folder, int port, ProcessBuilder command, boolean locks)
-            throws Exception {
+    /** Creates the bucket; false while the server is not ready for that. */
+    private interface Setup {
+        boolean done(S3Server server) throws Exception;
+    }
+
+    private S3Server(Path folder, int port, ProcessBuilder command, Setup setup) throws Exception {
         this.port = port;
         this.key = Files.writeString(folder.resolve("key"), keyText(ID, SECRET));
         Path log = folder.resolve("log");
         this.process = command.redirectErrorStream(true).redirectOutput(log.toFile()).start();
-        try (S3Client s3 = client()) {
-            while (!makesBucket(s3, locks)) {
+        try {
+            while (!listens() || !setup.done(this)) {
                 if (!process.isAlive()) {
                     throw new IOException(Files.readString(log));
                 }
@@ -49,13 +55,19 @@ public final class S3Server implements AutoCloseable {
         }
     }
 
-    private boolean makesBucket(S3Client s3, boolean locks) {
+    private boolean listens() {
         try (Socket _ = new Socket("127.0.0.1", port)) {
-            s3.createBucket(
-                    r -> r.bucket("backups").objectLockEnabledForBucket(locks ? true : null));
             return true;
         } catch (IOException e) {
             return false;
+        }
+    }
+
+    private boolean makesBucket(boolean locks) {
+        try (S3Client s3 = client()) {
+            s3.createBucket(
+                    r -> r.bucket("backups").objectLockEnabledForBucket(locks ? true : null));
+            return true;
         } catch (SdkException e) {
             if (String.valueOf(e.getMessage()).contains("503")) {
                 return false; // it listens before it is ready
@@ -90,15 +102,15 @@ public final class S3Server implements AutoCloseable {
                         "target/server/s3proxy.jar",
                         "--properties",
                         properties.toString()),
-                false);
+                server -> server.makesBucket(false));
     }
 
-    /** MinIO from the PATH, which enforces object lock. */
+    /** MinIO, which enforces object lock. */
     static S3Server minio(Path folder) throws Exception {
         int port = freePort();
         ProcessBuilder command =
                 new ProcessBuilder(
-                        "minio",
+                        program("minio"),
                         "server",
                         "--quiet",
                         "--address",
@@ -109,7 +121,65 @@ public final class S3Server implements AutoCloseable {
         command.environment().put("MINIO_ROOT_PASSWORD", SECRET);
         command.environment().put("MINIO_BROWSER", "off");
         command.environment().put("MINIO_UPDATE", "off");
-        return new S3Server(folder, port, command, true);
+        return new S3Server(folder, port, command, server -> server.makesBucket(true));
+    }
+
+    /** Garage as a cluster of one node. */
+    static S3Server garage(Path folder) throws Exception {
+        int port = freePort();
+        String id = "GK" + "1".repeat(24);
+        String secret = "2".repeat(64);
+        Files.writeString(
+                folder.resolve("garage.toml"),
+                """
+                metadata_dir = "meta"
+                data_dir = "data"
+                db_engine = "sqlite"
+                replication_factor = 1
+                rpc_bind_addr = "127.0.0.1:%1$d"
+                rpc_public_addr = "127.0.0.1:%1$d"
+                rpc_secret = "%2$s"
+                [s3_api]
+                s3_region = "us-east-1"
+                api_bind_addr = "127.0.0.1:%3$d"
+                """
+                        .formatted(freePort(), secret, port));
+        String script =
+                """
+                garage() { "$0" -c garage.toml "$@"; }
+                garage layout assign -z one -c 1G "$(garage node id -q | cut -d@ -f1)"; garage layout apply --version 1
+                garage key import --yes "$1" "$2"; garage bucket create backups; garage bucket allow --read --write backups --key "$1"
+                """;
+        return new S3Server(
+                folder,
+                port,
+                new ProcessBuilder(program("garage"), "-c", "garage.toml", "server")
+                        .directory(folder.toFile()),
+                server -> {
+                    Files.writeString(server.key, keyText(id, secret));
+                    Process setup =
+                            new ProcessBuilder("sh", "-ec", script, program("garage"), id, secret)
+                                    .directory(folder.toFile())
+                                    .redirectErrorStream(true)
+                                    .start();
+                    String said = new String(setup.getInputStream().readAllBytes(), UTF_8);
+                    if (setup.waitFor() != 0) {
+                        throw new IOException(said);
+                    }
+                    return true;
+                });
+    }
+
+    /** From the tests' own programs, or else from the PATH. */
+    private static String program(String name) {
+        Path own =
+                Path.of(
+                        System.getenv()
+                                .getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test"),
+                        name,
+                        "bin",
+                        name);
+        return Files.isExecutable(own) ? own.toString() : name;
     }
 
     static int freePort() throws IOException {

@@ -25,6 +25,12 @@ public interface Bucket extends Closeable {
     /** Asks the server what it can do; writes and deletes a small object for that. */
     Abilities probe() throws IOException;
 
+    /** Asks the server whether the bucket has object lock now; writes nothing. */
+    boolean hasObjectLock() throws IOException;
+
+    /** Where this process looks for the access key; asks the bucket nothing. */
+    KeySource keySource();
+
     /**
      * Writes a new object, whole or not at all; the server checks every byte against a checksum. Where the server
      * has {@link Abilities#conditionalPuts}, an object that has this key stays as it is.

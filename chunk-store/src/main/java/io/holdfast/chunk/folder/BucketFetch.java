@@ -15,6 +15,7 @@ import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,8 +32,9 @@ import java.util.stream.Stream;
  * record. The chunks stay where they are, and nothing is written to the bucket. The folder can be read as any store's;
  * when a server opens it, it takes the bucket over.
  *
- * <p>No key is written twice, so of the versions of one key the first counts, and a mark of deletion counts for
- * nothing: whoever has stolen the bucket's key can hide no locked object that way.
+ * <p>A store writes no key twice, so further versions are somebody else's, and delete markers are ignored. Dates do not tell which
+ * version is the store's: S3 dates a multipart upload by its beginning. So the oldest valid version of a map counts, and the version
+ * of the pack that it names.
  */
 public final class BucketFetch {
     /** Stands in the folder until all is there; a fetch that was cut short may be repeated. */
@@ -55,7 +57,12 @@ public final class BucketFetch {
             Optional<Instant> record,
             List<String> problems) {}
 
-    private record Found(ObjectName name, Item item) {}
+    /** A key and its versions, oldest first. */
+    private record Found(ObjectName name, List<Item> versions) {
+        Item item() {
+            return versions.getFirst();
+        }
+    }
 
     /** Of one pack; {@code bytes} is 0 when it is left out. */
     private record Fetched(int pack, long bytes, Instant written, List<String> problems) {}
@@ -144,6 +151,12 @@ public final class BucketFetch {
         List<String> problems = new ArrayList<>();
         fetched.forEach(one -> problems.addAll(one.problems()));
         problems.addAll(gaps(whole));
+        if (!records.isEmpty()
+                && records.getLast().versions().stream().map(Item::bytes).distinct().count() > 1) {
+            problems.add(
+                    records.getLast().item().key()
+                            + " was also written by somebody else; its oldest version is used. Fetch with --as-of a time before the key was stolen.");
+        }
         return new Result(
                 whole.size(),
                 whole.stream().mapToLong(Fetched::bytes).sum(),
@@ -181,24 +194,27 @@ public final class BucketFetch {
         }
     }
 
-    /** The first version of each key, oldest first. */
+    /** The keys, by the age of their oldest version. */
     private List<Found> list(Kind kind) throws IOException {
-        Map<String, Found> first = new TreeMap<>();
+        Map<ObjectName, List<Item>> keys = new LinkedHashMap<>();
         bucket.list(
                 kind.folder,
                 item ->
                         ObjectName.parse(item.key())
                                 .filter(name -> name.pack() > 0 || name.kind() == Kind.RECORD)
                                 .filter(_ -> !item.written().isAfter(asOf))
-                                .map(name -> new Found(name, item))
-                                .ifPresent(found ->
-                                        first.merge(item.key(), found, BucketFetch::older)));
-        return first.values().stream().sorted(BY_AGE).toList();
+                                .ifPresent(name ->
+                                        keys.computeIfAbsent(name, _ -> new ArrayList<>(1))
+                                                .add(item)));
+        return keys.entrySet().stream()
+                .map(key -> new Found(key.getKey(), oldestFirst(key.getValue())))
+                .sorted(BY_AGE)
+                .toList();
     }
 
     /** Of two versions of one moment the one that is listed later is the older. */
-    private static Found older(Found listed, Found later) {
-        return BY_AGE.compare(listed, later) < 0 ? listed : later;
+    private static List<Item> oldestFirst(List<Item> listed) {
+        return listed.reversed().stream().sorted(Comparator.comparing(Item::written)).toList();
     }
 
     private Optional<Instant> record(List<Found> copies) throws IOException {
@@ -238,11 +254,12 @@ public final class BucketFetch {
     /** By the newest map that is whole and has its bytes. Bytes without any map were still on their way. */
     private Fetched fetch(int pack, List<Found> objects) throws IOException {
         List<String> problems = new ArrayList<>();
-        for (Found found : objects.reversed()) {
-            Item item = found.item();
-            if (found.name().kind() != Kind.MAP) {
-                continue;
-            }
+        List<Item> candidates =
+                objects.reversed().stream()
+                        .filter(found -> found.name().kind() == Kind.MAP)
+                        .flatMap(found -> found.versions().stream())
+                        .toList();
+        for (Item item : candidates) {
             byte[] bytes = bucket.read(item.key(), item.version(), 0, PackMap.MAX_BYTES);
             PackMap.Parsed parsed;
             try {
@@ -251,11 +268,7 @@ public final class BucketFetch {
                 problems.add(item.key() + " is left out: " + e.getMessage() + ".");
                 continue;
             }
-            Optional<Item> data =
-                    objects.stream()
-                            .map(Found::item)
-                            .filter(other -> other.key().equals(parsed.map.data.key()))
-                            .findFirst();
+            Optional<Item> data = data(parsed.map, objects);
             if (data.isPresent()) {
                 lay(parsed, data.get(), item);
                 return new Fetched(pack, data.get().bytes(), item.written(), problems);
@@ -263,6 +276,18 @@ public final class BucketFetch {
             problems.add(item.key() + " is left out: the object with its bytes is gone.");
         }
         return new Fetched(pack, 0, Instant.EPOCH, problems);
+    }
+
+    /** The version that the map names; else the oldest, as in a bucket that was copied and has new ids. */
+    private static Optional<Item> data(PackMap map, List<Found> objects) {
+        return objects.stream()
+                .filter(found -> found.item().key().equals(map.data.key()))
+                .findFirst()
+                .map(found ->
+                        found.versions().stream()
+                                .filter(map.data::is)
+                                .findFirst()
+                                .orElse(found.item()));
     }
 
     /** Writes the three files of a pack: the first has its header, and a hole behind that. */

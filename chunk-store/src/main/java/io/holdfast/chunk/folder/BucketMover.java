@@ -21,7 +21,6 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Brings a store's bucket up to date with its folder, on a thread of its own. It works in rounds; one that fails is
@@ -33,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>tells the bucket of indexes that a sweep has made shorter, later packs first;
  *   <li>sends sealed packs, oldest first: the bytes, then the map that makes them count;
  *   <li>writes a smaller object for a pack of which a fifth is dropped;
- *   <li>locks what locked pieces need, as far as that is known ({@link LateLocks});
+ *   <li>locks what locked pieces need, as far as that is known ({@link LateLocks}, {@link LockCatchUp});
  *   <li>sends the copy of the record ({@link BucketRecord});
  *   <li>deletes what newer objects have replaced, and looks for what is lost ({@link BucketTidy}).
  * </ol>
@@ -63,6 +62,7 @@ public final class BucketMover {
     private final Backlog backlog;
     private final PackWriter writer;
     private final LateLocks locks;
+    private final LockCatchUp catchUp;
     private final InstantSource clock;
     private final FileStore fileStore;
     private final BucketRecord record;
@@ -74,7 +74,8 @@ public final class BucketMover {
 
     // Of whoever runs the rounds.
     private BucketClaim claim;
-    private Bucket.@Nullable Abilities abilities;
+    private boolean probed;
+    private boolean hasObjectLock;
     private boolean begun;
     private Instant looked = Instant.EPOCH;
     private Instant tidied = Instant.EPOCH;
@@ -94,6 +95,7 @@ public final class BucketMover {
         this.backlog = home.backlog;
         this.writer = writer;
         this.locks = new LateLocks(folder, disk, home, locks);
+        this.catchUp = new LockCatchUp(folder, disk, home, this.locks);
         this.clock = home.clock;
         this.fileStore = Files.getFileStore(folder);
         this.record = new BucketRecord(folder, home.settings.tail(), clock);
@@ -224,6 +226,10 @@ public final class BucketMover {
         if (backlog.tailAge().filter(age -> age.compareTo(home.settings.tail()) >= 0).isPresent()) {
             attempt(this::sealTail, failures);
         }
+        boolean catchingUp = hasObjectLock && !catchUp.isDone();
+        if (catchingUp) {
+            attempt(catchUp::goOn, failures);
+        }
         attempt(this::sendPacks, failures);
         attempt(() -> locks.goOn(this::need), failures);
         attempt(this::lockPacks, failures);
@@ -232,7 +238,7 @@ public final class BucketMover {
         if (!failures.isEmpty()) {
             throw failures.getFirst();
         }
-        return begun || !locks.isEmpty();
+        return begun || catchingUp || !locks.isEmpty();
     }
 
     /** A step that fails, for want of one permission perhaps, holds up no other. */
@@ -252,23 +258,18 @@ public final class BucketMover {
     // ---- the claim
 
     private void requireOwn() throws IOException {
-        var _ = abilities();
+        if (!probed) {
+            var _ = home.bucket().probe();
+            probed = true;
+        }
         if (!claim.holds(home.bucket())) {
             throw new IOException(
                     "Another store, or a newer copy of this one, writes to "
                             + home.settings.location()
                             + ": this one changes nothing there any more");
         }
+        hasObjectLock = home.bucket().hasObjectLock();
         looked = clock.instant();
-    }
-
-    private Bucket.Abilities abilities() throws IOException {
-        Bucket.Abilities known = abilities;
-        if (known == null) {
-            known = home.bucket().probe();
-            abilities = known;
-        }
-        return known;
     }
 
     /** The bucket, once this round may change it. */
@@ -336,7 +337,7 @@ public final class BucketMover {
     /** @return false when a sweep has changed the pack meanwhile: it is sent again */
     private boolean send(int pack) throws IOException {
         var _ = begin();
-        if (abilities().locks()) {
+        if (hasObjectLock) {
             // A pack is sealed a moment before its last frames are published.
             if (writer.durableEnd().pack() <= pack && writer.failure().isEmpty()) {
                 var _ = writer.sync();

@@ -6,6 +6,7 @@ import io.holdfast.chunk.StoreException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -53,10 +54,22 @@ final class LateLocks {
         if (locks.find(pack, needed)) {
             return true;
         }
+        add(pack);
+        return false;
+    }
+
+    /** Adds a pack that has a piece whose lock has not ended. Durable. */
+    void addIfLocked(int pack, Instant now) throws IOException {
+        if (Files.exists(Path.of(home.indexName(pack)))
+                && locks.walks(pack).stream().anyMatch(walk -> walk.isLockedAt(now))) {
+            add(pack);
+        }
+    }
+
+    private void add(int pack) throws IOException {
         NavigableSet<Integer> more = new TreeSet<>(packs);
         more.add(pack);
         save(more);
-        return false;
     }
 
     boolean isEmpty() {

@@ -33,9 +33,12 @@ final class PackMap {
     record Held(String key, String version) {
         static final Held NONE = new Held("", Bucket.NEWEST);
 
+        /** Ids are compared only where both sides have one. */
         boolean is(Bucket.Item item) {
             return key.equals(item.key())
-                    && (version.equals(Bucket.NEWEST) || version.equals(item.version()));
+                    && (version.equals(Bucket.NEWEST)
+                            || item.version().equals(Bucket.NEWEST)
+                            || version.equals(item.version()));
         }
 
         /** Whether an object of the same pack and kind is from an earlier round than this one. */

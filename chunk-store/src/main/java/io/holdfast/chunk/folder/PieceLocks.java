@@ -9,6 +9,7 @@ import io.holdfast.chunk.gc.FrameSet;
 import io.holdfast.chunk.gc.Waiting;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
@@ -109,6 +110,10 @@ final class PieceLocks {
             this.root = root;
             this.until = until;
             packs.set(pack);
+        }
+
+        boolean isLockedAt(Instant time) {
+            return until > time.getEpochSecond();
         }
 
         /** Tells of more packs. After a failure it goes on where it was. @return whether that was all */

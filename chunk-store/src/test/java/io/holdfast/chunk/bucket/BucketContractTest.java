@@ -21,11 +21,16 @@ import org.junit.jupiter.api.Test;
 public abstract class BucketContractTest {
     protected Bucket bucket;
 
-    /** An empty prefix at a server that keeps the condition of a put. */
+    /** An empty prefix. */
     protected abstract Bucket open() throws IOException;
 
     /** Whether that bucket has object lock. */
     protected abstract boolean locks();
+
+    /** Whether the server keeps the condition of a put. */
+    protected boolean conditionalPuts() {
+        return true;
+    }
 
     @BeforeEach
     void openBucket() throws IOException {
@@ -53,7 +58,8 @@ public abstract class BucketContractTest {
 
     @Test
     void aProbeTellsWhatTheServerCanAndLeavesNothing() throws IOException {
-        assertThat(bucket.probe()).isEqualTo(new Bucket.Abilities(true, locks()));
+        assertThat(bucket.probe()).isEqualTo(new Bucket.Abilities(conditionalPuts(), locks()));
+        assertThat(bucket.hasObjectLock()).isEqualTo(locks());
         assertThat(list("")).isEmpty();
     }
 
@@ -69,7 +75,9 @@ public abstract class BucketContractTest {
     void onlyReplacingWritesOverAnObject() throws IOException {
         String version = create("OWNER", "first");
         assertThat(create("OWNER", "first")).isEqualTo(version);
-        assertThatThrownBy(() -> create("OWNER", "other")).isInstanceOf(Bucket.Taken.class);
+        if (conditionalPuts()) {
+            assertThatThrownBy(() -> create("OWNER", "other")).isInstanceOf(Bucket.Taken.class);
+        }
         assertThat(read("OWNER", Bucket.NEWEST, 0, 9)).isEqualTo("first");
         bucket.replace("OWNER", "next".getBytes(US_ASCII));
         assertThat(read("OWNER", Bucket.NEWEST, 0, 9)).isEqualTo("next");

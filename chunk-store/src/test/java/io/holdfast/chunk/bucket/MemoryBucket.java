@@ -27,11 +27,16 @@ public final class MemoryBucket implements Bucket {
 
     private final TreeMap<String, List<Version>> objects = new TreeMap<>();
     private final InstantSource clock;
-    private final boolean locks;
     private long versions;
     private long requests;
     private long written;
     private long read;
+
+    /** Whether it has object lock. */
+    public volatile boolean locks;
+
+    /** False lists no version ids, though writes return them. */
+    public volatile boolean listsVersions = true;
 
     /** Asked before each request, with its verb and key: true lets it fail. */
     public volatile Predicate<String> fails = _ -> false;
@@ -67,6 +72,17 @@ public final class MemoryBucket implements Bucket {
     public synchronized Abilities probe() throws IOException {
         ask("probe");
         return new Abilities(true, locks);
+    }
+
+    @Override
+    public synchronized boolean hasObjectLock() throws IOException {
+        ask("object lock");
+        return locks;
+    }
+
+    @Override
+    public KeySource keySource() {
+        return KeySource.FILE;
     }
 
     @Override
@@ -126,7 +142,12 @@ public final class MemoryBucket implements Bucket {
         synchronized (this) {
             ask("list " + prefix);
         }
-        items(prefix).forEach(each);
+        for (Item item : items(prefix)) {
+            each.accept(
+                    listsVersions
+                            ? item
+                            : new Item(item.key(), NEWEST, item.bytes(), item.written()));
+        }
     }
 
     /** As {@link #list}, and no request. */

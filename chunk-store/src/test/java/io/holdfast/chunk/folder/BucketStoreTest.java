@@ -557,6 +557,82 @@ class BucketStoreTest {
     }
 
     @Test
+    void anObjectThatIsListedWithoutItsVersionIdIsNotLost() throws Exception {
+        put(first);
+        flush();
+        List<Item> sent = bucket.items("packs/");
+        bucket.listsVersions = false;
+        ahead = ahead.plusDays(1);
+
+        drain();
+        store.checkPacks();
+
+        assertThat(store.damagedFrames()).isZero();
+        assertThat(bucket.items("packs/")).isEqualTo(sent);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void objectLockThatIsSwitchedOnLaterCoversEarlierAndLaterBackups(boolean restart)
+            throws Exception {
+        bucket.locks = false;
+        Files.writeString(folder.resolve(FolderChunkStore.RECORD), "the record");
+        put(locked(first, "P30D"));
+        flush();
+        bucket.locks = true;
+        if (restart) {
+            reopen();
+        }
+
+        flush();
+        assertAllLocked("packs/");
+        assertAllLocked(bucket.items("record/").getLast().key());
+
+        put(locked(second, "P30D"));
+        flush();
+        assertAllLocked("packs/");
+    }
+
+    private void assertAllLocked(String prefix) throws IOException {
+        for (Item item : bucket.items(prefix)) {
+            assertThat(bucket.delete(item.key(), item.version())).as(item.key()).isFalse();
+        }
+    }
+
+    /** S3 dates a multipart upload by its beginning. */
+    @ParameterizedTest
+    @ValueSource(strings = {".pack", ".map"})
+    void aForeignVersionWithAnEarlierDateHidesNothing(String suffix) throws Exception {
+        put(first);
+        flush();
+        ahead = ahead.minusDays(1);
+        for (Item item : bucket.items("packs/")) {
+            if (item.key().endsWith(suffix)) {
+                bucket.replace(item.key(), new byte[(int) item.bytes()]);
+            }
+        }
+
+        try (FolderChunkStore again = fetched(Instant.MAX)) {
+            assertWhole(again, first);
+        }
+    }
+
+    @Test
+    void aRecordThatWasWrittenTwiceIsNamed() throws Exception {
+        Files.writeString(folder.resolve(FolderChunkStore.RECORD), "the record");
+        flush();
+        ahead = ahead.minusDays(1);
+        bucket.replace(bucket.items("record/").getLast().key(), new byte[3]);
+
+        assertThat(
+                        BucketFetch.into(temp.resolve("other"), settings, Instant.MAX, opener)
+                                .problems())
+                .singleElement()
+                .asString()
+                .contains("record/", "--as-of");
+    }
+
+    @Test
     void aLostObjectIsDamageUnlessTheDiskStillHasIt() throws Exception {
         put(first);
         flush();

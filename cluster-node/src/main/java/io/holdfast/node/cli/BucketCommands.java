@@ -3,14 +3,17 @@ package io.holdfast.node.cli;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
+import io.holdfast.chunk.bucket.KeySource;
 import io.holdfast.chunk.folder.BucketFetch;
 import io.holdfast.chunk.folder.BucketStore;
 import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.OwnStore;
 import io.holdfast.standard.BucketLocation;
+import io.holdfast.standard.Letters;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,7 +61,7 @@ final class BucketCommands {
                 description =
                         "Has the lines aws_access_key_id = ID and aws_secret_access_key = SECRET. It"
                                 + " stays where it is, and the node must be able to read it. Default: the"
-                                + " machine's own key, as the AWS tools find it.")
+                                + " role of the machine or pod, or a key in the node's own environment.")
         private @Nullable Path credentials;
 
         @Option(
@@ -178,20 +181,25 @@ final class BucketCommands {
             own.requirePresent();
             Optional<BucketSettings> before = before(own.folder());
             BucketSettings settings = settings(before);
-            if (settings.credentials().isPresent()) {
-                KeyFileRights.check(settings.credentials().get(), file).ifPresent(output::note);
-            }
+            KeySource key = checkKey(settings, output);
             Bucket.Abilities server =
                     BucketStore.attach(own.folder(), settings, Bucket.Opener.INSTALLED);
             boolean changed = !before.equals(Optional.of(settings));
             output.result(
                     Map.of(
-                            "node", config.node(),
-                            "location", settings.location().toString(),
-                            "changed", changed,
-                            "objectLock", server.locks(),
-                            "conditionalPuts", server.conditionalPuts()),
-                    "Node %s %s its backups in %s%s.\n%s%s"
+                            "node",
+                            config.node(),
+                            "location",
+                            settings.location().toString(),
+                            "changed",
+                            changed,
+                            "keySource",
+                            Letters.lower(key.name()),
+                            "objectLock",
+                            server.locks(),
+                            "conditionalPuts",
+                            server.conditionalPuts()),
+                    "Node %s %s its backups in %s%s.\nThe key comes from %s.\n%s%s"
                             .formatted(
                                     config.node(),
                                     changed ? "will keep" : "keeps",
@@ -199,6 +207,9 @@ final class BucketCommands {
                                     changed
                                             ? " from its next start on"
                                             : ", and this user can write, read, list and delete there",
+                                    settings.credentials()
+                                            .map(Path::toString)
+                                            .orElse(key.description()),
                                     server.locks()
                                             ? "The bucket has object lock: nobody can delete a backup there while its policy locks it.\n"
                                             : "The bucket has no object lock: whoever has its key can delete backups, also locked ones.\n",
@@ -206,6 +217,21 @@ final class BucketCommands {
                                             ? ""
                                             : "The server ignores conditions of a put: never attach two stores to one prefix at the same moment.\n"));
             return ExitCode.DONE;
+        }
+
+        private KeySource checkKey(BucketSettings settings, Output output) throws IOException {
+            if (settings.credentials().isPresent()) {
+                KeyFileRights.check(settings.credentials().get(), file).ifPresent(output::note);
+                return KeySource.FILE;
+            }
+            try (Bucket bucket = Bucket.Opener.INSTALLED.open(settings)) {
+                KeySource source = bucket.keySource();
+                // Unlike user.name, this works for a container's user who has no name.
+                String caller = Files.getOwner(Path.of("/proc/self")).getName();
+                KeyFileRights.check(source, caller, Files.getOwner(file).getName())
+                        .ifPresent(output::note);
+                return source;
+            }
         }
 
         /** This command is how damaged settings are written anew. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.holdfast.agent.FileAccess;
+import io.holdfast.chunk.bucket.KeySource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,5 +40,18 @@ class KeyFileRightsTest {
 
         Files.setAttribute(key, "unix:uid", NOBODY);
         assertThat(KeyFileRights.check(key, dir)).isEmpty();
+
+        Files.setAttribute(dir, "unix:uid", 0);
+        Files.setPosixFilePermissions(dir, PosixFilePermissions.fromString("rwx------"));
+        assertThatThrownBy(() -> KeyFileRights.check(key, key))
+                .hasMessageContaining("may not enter " + dir);
+    }
+
+    @Test
+    void theCallersOwnKeyIsRefusedForANodeOfAnotherUser() {
+        assertThatThrownBy(() -> KeyFileRights.check(KeySource.PROFILE, "root", "holdfast"))
+                .hasMessageContainingAll("AWS profile", "as root", "as holdfast");
+        assertThat(KeyFileRights.check(KeySource.PROFILE, "root", "root")).isPresent();
+        assertThat(KeyFileRights.check(KeySource.INSTANCE, "root", "holdfast")).isEmpty();
     }
 }
