@@ -210,13 +210,17 @@ final class ResourceService {
 
     private static void requireOwnSyntax(ClusterState state, Resource resource) {
         if (resource.type() == Resource.Type.CLIENT) {
+            ClientResource client = ClientResource.of(resource);
+            Optional<ClientResource> before =
+                    RecordView.in(state).client(resource.id()).map(old -> old.view());
             ExcludeSyntax.require(
                     resource.name(),
-                    ClientResource.of(resource).rules().exclude(),
-                    RecordView.in(state)
-                            .client(resource.id())
-                            .map(old -> old.view().rules().exclude())
-                            .orElse(List.of()));
+                    client.rules().exclude(),
+                    before.map(old -> old.rules().exclude()).orElse(List.of()));
+            SourceNames.require(
+                    resource.name(),
+                    client.sources(),
+                    before.map(ClientResource::sources).orElse(List.of()));
         }
     }
 
