@@ -80,17 +80,32 @@ record MariaDbBatch(MariaDb server, String database, JobMonitor monitor) {
             line += text.chars().filter(c -> c == '\n').count();
             script.append(text);
         }
-        run(
-                new ByteArrayInputStream((script + "DO 0;\n").getBytes(ISO_8859_1)),
-                true,
-                failure -> {
-                    Map.Entry<Long, T> item = byLine.floorEntry(failure.line());
-                    if (item == null || !failure.isOfStatement()) {
-                        throw new JobFailed("The database server failed with " + failure);
-                    }
-                    result.failures().putIfAbsent(item.getValue(), failure);
-                },
-                result.rows()::add);
+        // The session runs to its end: the server may still run the statement of a killed client,
+        // after the caller has undone its work.
+        List<Failure> failures = new ArrayList<>();
+        try {
+            run(
+                    new ByteArrayInputStream((script + "DO 0;\n").getBytes(ISO_8859_1)),
+                    true,
+                    failures::add,
+                    result.rows()::add);
+        } catch (JobFailed e) {
+            throw failures.isEmpty()
+                    ? e
+                    : new JobFailed(e.getMessage() + ": " + failures.getLast());
+        }
+        for (Failure failure : failures) {
+            Map.Entry<Long, T> item = byLine.floorEntry(failure.line());
+            if (item == null || !failure.isOfStatement()) {
+                throw new JobFailed(
+                        "The database server failed with "
+                                + failure
+                                + ". Stop the programs that use "
+                                + database
+                                + ", check the server, and restore again");
+            }
+            result.failures().putIfAbsent(item.getValue(), failure);
+        }
         return result;
     }
 

@@ -147,7 +147,7 @@ final class MariaDbSwap {
     }
 
     private Set<String> unreadable(List<Move> tables) throws IOException {
-        return failing(tables, table -> "SELECT 1 FROM " + table.from() + " LIMIT 1").stream()
+        return failing(tables, table -> "SELECT 1 FROM " + table.from() + " LIMIT 0").stream()
                 .map(Move::name)
                 .collect(Collectors.toCollection(HashSet::new));
     }

@@ -337,6 +337,16 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
                                             as("modest", "blobs3"),
                                             order -> order.setDryRun(true))))
                     .contains("SET GLOBAL max_allowed_packet");
+
+            // A dump from 0.2 is the same without the note.
+            complete(client.restore(backup, client.dir + "/unnoted"));
+            client.sh("rm unnoted/longest-line=*");
+            var order = client.fixture.backupOrder(client.dir.resolve("unnoted"), "full").build();
+            Backup old = new Backup(order, client.fixture.run(order)).complete();
+            assertThat(failed(client.restore(old, as("modest", "blobs3"))))
+                    .contains("table t", "SET GLOBAL max_allowed_packet");
+            complete(overwrite(old, "blobs3"));
+            assertDump("blobs3", dump("blobs"));
         } finally {
             sql("SET GLOBAL max_allowed_packet = " + limit);
         }

@@ -5,6 +5,9 @@ import static io.holdfast.agent.database.Client.failed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.database.Client.Backup;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.Program;
+import io.holdfast.agent.stream.Running;
 import java.io.IOException;
 import java.time.Instant;
 import org.junit.jupiter.api.BeforeAll;
@@ -33,6 +36,35 @@ class MariaDbRestoreIT extends MariaDbFamilyContract {
         complete(client.restore(second, as("admin", "migrated") + ",until:" + moment));
 
         assertDump("migrated", original);
+    }
+
+    @Test
+    void aLockedTableFailsTheRestoreAndLeavesTheTarget() throws Exception {
+        application("busy", "worker");
+        Backup backup = backup("busy");
+        sql("DELETE FROM busy.child");
+        String live = dump("busy");
+        client.program(
+                "hasty/mariadb",
+                "sed 's/lock_wait_timeout = 60/lock_wait_timeout = 1/' | /usr/bin/mariadb \"$@\"");
+        client.sh(
+                "(cat agent/databases/mariadb.conf; echo programs = $PWD/hasty) > agent/databases/mariadb@hasty.conf");
+        Program session =
+                Program.of("mariadb", "--no-defaults", "-nNS", client.dir + "/maria.sock", "busy");
+
+        try (Running application = session.start(new JobMonitor((_, _, _) -> {}))) {
+            application.tell("BEGIN; SELECT COUNT(*) FROM child;\n");
+            assertThat(application.line()).isEqualTo("0");
+            assertThat(
+                            failed(
+                                    client.restore(
+                                            backup,
+                                            as("hasty", "busy") + ",skip-failed",
+                                            Client::overwrite)))
+                    .contains("Lock wait");
+        }
+
+        assertDump("busy", live);
     }
 
     @Test
