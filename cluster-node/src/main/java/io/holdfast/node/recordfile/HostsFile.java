@@ -24,7 +24,7 @@ public final class HostsFile {
     public static final int MOST_CHARS = 16 << 20;
 
     private static final String NAME_COLUMN = "name";
-    private static final String SEPARATORS = ",;\t|";
+    private static final List<Character> SEPARATORS = List.of(',', ';', '\t', '|');
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
     private static final Pattern NOT_IN_COLUMN_KEY = Pattern.compile("[^\\p{L}\\p{N}]");
     private static final int MOST_PROBLEMS = 100;
@@ -95,7 +95,7 @@ public final class HostsFile {
         List<String> ignored = new ArrayList<>();
         for (int i = 0; i < lines.size() && ignored.size() < MOST_PROBLEMS; i++) {
             String line = lines.get(i);
-            for (char separator : SEPARATORS.toCharArray()) {
+            for (char separator : SEPARATORS) {
                 if (isHeader(line, separator)) {
                     ignored.forEach(warnings);
                     return CsvRows.read(
