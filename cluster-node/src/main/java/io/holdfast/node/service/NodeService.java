@@ -79,6 +79,8 @@ import org.slf4j.LoggerFactory;
  * The node as it is seen from outside. Reads answer from this node's applied state, but for what only
  * the leader knows (running jobs). Writes are served by the leader of the active site, and sent on to
  * it once by any other node that knows it; failover is served where it is asked.
+ *
+ * <p>Longer than 700 lines because it is a flat list of the API's calls, each of which only says where it is served.
  */
 public final class NodeService implements CoreApi {
     private static final Logger LOG = LoggerFactory.getLogger(NodeService.class);
