@@ -105,7 +105,9 @@ record KeyFile(Path file) implements AwsCredentialsProvider {
     }
 
     private static List<Field> columns(String text) throws IOException {
-        try (var csv = CsvReader.builder().ofNamedCsvRecord(text)) {
+        char separator =
+                (char) text.chars().filter(c -> ",;\t".indexOf(c) >= 0).findFirst().orElse(',');
+        try (var csv = CsvReader.builder().fieldSeparator(separator).ofNamedCsvRecord(text)) {
             return csv.stream()
                     .flatMap(row -> row.getFieldsAsMap().entrySet().stream())
                     .map(column -> new Field(column.getKey(), column.getValue().strip()))

@@ -39,6 +39,8 @@ class KeyFileTest {
                 "Key name: backups\nKey ID:   %s\nSecret key:   %s",
                 "{\"url\":\"http://s3\",\"accessKey\":\"%s\",\"secretKey\":\"%s\",\"api\":\"s3v4\"}",
                 "{\n \"AccessKey\": {\n  \"AccessKeyId\": \"%s\",\n  \"SecretAccessKey\": \"%s\"\n }\n}",
+                "User name;Access key ID;Secret access key\nme;%s;%s",
+                "Access key ID\tSecret access key\n%s\t%s",
                 "Access key ID,Secret access key\r\n%s,%s\r\n"
             })
     void aKeyIsReadAsConsolesAndEditorsWriteIt(String form) throws IOException {
