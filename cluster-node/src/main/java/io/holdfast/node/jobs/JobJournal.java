@@ -191,6 +191,13 @@ public final class JobJournal {
         }
     }
 
+    /** Shows in a job's phase that its agent cannot be reached, until that reports progress. */
+    synchronized void waitsForAgent(UUID job) {
+        Heard heard = heard(job);
+        heard.progress =
+                heard.progress.toBuilder().setPhase(JobView.Progress.WAITS + "its agent").build();
+    }
+
     void error(UUID job, String message) {
         add(job, new JobView.LogLine("ERROR", "", message));
     }

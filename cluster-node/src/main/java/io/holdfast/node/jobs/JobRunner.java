@@ -63,6 +63,10 @@ public final class JobRunner implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(JobRunner.class);
     private static final Duration AGENT_LOST_AFTER = Duration.ofSeconds(60);
+
+    /** Enough for an agent that a script has started just before. */
+    private static final Duration NEW_AGENT_LOST_AFTER = Duration.ofSeconds(5);
+
     private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
 
     private final ClusterLog log;
@@ -111,6 +115,9 @@ public final class JobRunner implements AutoCloseable {
 
         /** From its agent's first answer until it leaves its slot. */
         volatile boolean atWork;
+
+        /** See {@link JobRunner#failFast}. */
+        volatile boolean failsFast;
 
         // These four are of its own thread.
         boolean hasSlot;
@@ -179,6 +186,14 @@ public final class JobRunner implements AutoCloseable {
                                     .start(() -> runGuarded(id, follower));
                     return follower;
                 });
+    }
+
+    /** Fails a followed job within seconds if nothing listens at its agent's address: somebody waits, and that agent has never worked. */
+    public void failFast(UUID job) {
+        Follower follower = running.get(job);
+        if (follower != null) {
+            follower.failsFast = true;
+        }
     }
 
     /** Asks the agent of a running job to stop. */
@@ -379,12 +394,22 @@ public final class JobRunner implements AutoCloseable {
                 Thread.sleep(RETRY_PAUSE);
             } catch (RemoteException e) {
                 long silent = System.nanoTime() - follower.silentSince;
-                if (silent > AGENT_LOST_AFTER.toNanos()) {
+                boolean unreached =
+                        !follower.hasBegun
+                                && e instanceof RemoteException.Unavailable gone
+                                && !gone.fromServer();
+                if (silent
+                        > (unreached && follower.failsFast
+                                        ? NEW_AGENT_LOST_AFTER
+                                        : AGENT_LOST_AFTER)
+                                .toNanos()) {
                     ends.refuse(
                             record.get(),
                             "The agent did not answer for "
                                     + TimeUnit.NANOSECONDS.toSeconds(silent)
-                                    + " s: "
+                                    + " s at "
+                                    + JobPlanner.agentOf(RecordView.in(log.state()), record.get())
+                                    + ": "
                                     + RecordView.in(log.state()).readable("" + e.getMessage())
                                     + ". Start the agent, then run the job again");
                     return;
@@ -392,6 +417,9 @@ public final class JobRunner implements AutoCloseable {
                 if (follower.hasBegun) {
                     Thread.sleep(RETRY_PAUSE); // it may be at work, so it keeps its slot
                 } else {
+                    if (unreached) {
+                        journal.waitsForAgent(id);
+                    }
                     leaveSlot(follower);
                     Thread.sleep(RETRY_PAUSE.plusNanos(silent / 10));
                 }

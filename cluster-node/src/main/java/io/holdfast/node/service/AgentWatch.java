@@ -3,6 +3,7 @@ package io.holdfast.node.service;
 import io.holdfast.node.jobs.Scheduler;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.view.Needs.Fact;
+import io.holdfast.node.view.ScheduledBackups;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Endpoint;
@@ -25,6 +26,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +41,11 @@ public final class AgentWatch implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(AgentWatch.class);
     private static final Duration ROUND = Duration.ofSeconds(30);
+
+    /** New agents are tried more often: somebody is installing them, and watches the status. */
+    private static final Duration NEW_AGENTS = Duration.ofSeconds(3);
+
+    private static final Duration NEW_FOR = Duration.ofHours(1);
     private static final int PATIENCE_MILLIS = 5_000;
 
     private record Silence(Endpoint address, long sinceMicros, long triedMicros) {}
@@ -48,6 +55,10 @@ public final class AgentWatch implements AutoCloseable {
     private final Predicate<Endpoint> listens;
     private final InstantSource clock;
     private final Map<UUID, Silence> silent = new ConcurrentHashMap<>();
+
+    /** Clients without a backup whose agents have answered this node. */
+    private final Set<UUID> reached = ConcurrentHashMap.newKeySet();
+
     private final Thread thread = Thread.ofVirtual().name("agent-watch").unstarted(this::run);
 
     /** The place of the client whose turn is next. */
@@ -83,10 +94,16 @@ public final class AgentWatch implements AutoCloseable {
 
     private void run() {
         try {
+            long last = System.nanoTime();
             while (true) {
-                Thread.sleep(ROUND);
+                Thread.sleep(NEW_AGENTS);
                 try {
-                    round();
+                    if (System.nanoTime() - last < ROUND.toNanos()) {
+                        tryNewAgents();
+                    } else {
+                        last = System.nanoTime();
+                        round();
+                    }
                 } catch (RuntimeException e) {
                     LOG.warn("Agents are not watched: {}", e.toString());
                 }
@@ -113,6 +130,33 @@ public final class AgentWatch implements AutoCloseable {
             next %= clients.size();
             due.add(clients.get(next++).resource().id());
         }
+        reached.removeIf(client ->
+                state.backedMicros(client).isPresent() || state.resource(client).isEmpty());
+        knockAt(due, state);
+    }
+
+    /** Tries the agents of clients that were added lately and never reached. For the thread of {@link #round}. */
+    void tryNewAgents() {
+        ClusterState state = record.get();
+        if (state.isSeeded() && state.epoch().site() == site) {
+            long since = clock.instant().minus(NEW_FOR).toEpochMilli() * 1000;
+            knockAt(
+                    state.resources(Resource.Type.CLIENT).stream()
+                            .map(client -> client.resource().id())
+                            .filter(id ->
+                                    ScheduledBackups.addedMicros(id) > since
+                                            && isNeverReached(state, id))
+                            .limit(KNOCKS)
+                            .collect(Collectors.toSet()),
+                    state);
+        }
+    }
+
+    private boolean isNeverReached(ClusterState state, UUID client) {
+        return state.backedMicros(client).isEmpty() && !reached.contains(client);
+    }
+
+    private void knockAt(Set<UUID> due, ClusterState state) {
         RecordView lookup = RecordView.in(state);
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (UUID client : due) {
@@ -127,6 +171,7 @@ public final class AgentWatch implements AutoCloseable {
     private void knock(UUID client, Endpoint address) {
         long now = clock.millis() * 1000;
         if (listens.test(address)) {
+            reached.add(client);
             silent.remove(client);
         } else {
             silent.merge(
@@ -139,17 +184,15 @@ public final class AgentWatch implements AutoCloseable {
         }
     }
 
-    /** The address of a client's agent, if it has been backed up, was not revoked since, and is to be backed up again from this site. */
+    /** The address of a client's agent, if it was not revoked since its last backup, and is scheduled at this site or was never reached. */
     private Optional<Endpoint> watched(RecordView lookup, UUID id) {
         ClusterState state = lookup.state();
         return lookup.client(id)
                 .filter(client -> state.epoch().site() == site)
-                .filter(_ ->
-                        state.backedMicros(id)
-                                .filter(last -> !state.revokedSince().test(id, last))
-                                .isPresent())
+                .filter(_ -> !state.revokedSince().test(id, state.backedMicros(id).orElse(0L)))
                 .filter(client -> RecordView.unbacked(client.view(), site).isEmpty())
-                .filter(client -> Scheduler.schedule(lookup, client).isPresent())
+                .filter(client ->
+                        Scheduler.schedule(lookup, client).isPresent() || isNeverReached(state, id))
                 .flatMap(client -> lookup.at(client.view().address(), site));
     }
 
@@ -180,7 +223,10 @@ public final class AgentWatch implements AutoCloseable {
                 .flatMap(_ -> lookup.client(id))
                 .map(client ->
                         new Fact.AgentSilent(
-                                client.view().name(), silence.address(), silence.sinceMicros()));
+                                client.view().name(),
+                                silence.address(),
+                                silence.sinceMicros(),
+                                isNeverReached(lookup.state(), id)));
     }
 
     @Override

@@ -145,6 +145,9 @@ final class JobService {
             throw refused;
         }
         open(opened);
+        if (!scheduled && lookup.state().backedMicros(client.id()).isEmpty()) {
+            jobs.failFast(id);
+        }
         return job(id);
     }
 

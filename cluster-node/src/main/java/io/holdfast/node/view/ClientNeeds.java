@@ -19,6 +19,18 @@ final class ClientNeeds {
     private ClientNeeds() {}
 
     static Optional<Need> silent(Fact.AgentSilent f, long nowMicros) {
+        if (f.neverReached()) {
+            return Optional.of(
+                    new Need(
+                            "agent-silent",
+                            "client " + f.client(),
+                            "Client "
+                                    + f.client()
+                                    + " has no backup, and its agent at "
+                                    + f.address()
+                                    + " has not answered yet. Install and start it, or correct the address",
+                            "holdfast client show " + f.client()));
+        }
         if (nowMicros - f.sinceMicros() < micros(REBOOT)) {
             return Optional.empty();
         }

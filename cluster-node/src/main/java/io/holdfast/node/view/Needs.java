@@ -239,7 +239,8 @@ public final class Needs {
         record Flooded(String node, Flood flood, Optional<String> client) implements Fact {}
 
         /** A client at whose agent's address nobody has listened since then. */
-        record AgentSilent(String client, Endpoint address, long sinceMicros) implements Fact {}
+        record AgentSilent(String client, Endpoint address, long sinceMicros, boolean neverReached)
+                implements Fact {}
 
         /** An alert that a node cannot send. */
         record Mute(String node, MachineReport.Mute mute) implements Fact {}

@@ -950,4 +950,27 @@ class JobRunnerTest {
                 .filteredOn(l -> l.level().equals("WARNING"))
                 .hasSize(1);
     }
+
+    @Test
+    void aFirstBackupByHandSaysInPlainWordsThatNoAgentListens() throws Exception {
+        UUID id = new UUID(0xdead, 1);
+        ClusterLog log =
+                follow(
+                        cluster -> {
+                            cluster.put(
+                                    TestCluster.client("new", "127.10.11.99:20001", "")
+                                            .toResource(id));
+                            var _ = cluster.backup(id, 1);
+                        },
+                        crit(),
+                        _ -> Outcome.newBuilder());
+        UUID job = job(log).id();
+        eventually(
+                "it says why it waits",
+                () -> journal.view(job).progress().getPhase().equals("waits for its agent"));
+        leader.failFast(job);
+        assertThat(ended(log).message())
+                .endsWith(
+                        "at 127.10.11.99:20001: Cannot connect: connection refused. Start the agent, then run the job again");
+    }
 }

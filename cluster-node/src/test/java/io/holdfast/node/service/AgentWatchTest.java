@@ -8,6 +8,7 @@ import io.holdfast.node.view.Needs;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.Uuid7;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -16,8 +17,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class AgentWatchTest {
@@ -31,6 +34,11 @@ class AgentWatchTest {
                     address -> knocked.add(address) && alive,
                     () -> Instant.ofEpochMilli(cluster.now() / 1000));
 
+    @BeforeEach
+    void retireTheSecondClient() {
+        cluster.set(TestCluster.NONCRIT, Map.of("retired", "true"));
+    }
+
     private List<StatusView.Need> after(int rounds) {
         for (int n = 0; n < rounds; n++) {
             cluster.pass(Duration.ofSeconds(30));
@@ -41,7 +49,7 @@ class AgentWatchTest {
 
     @Test
     void aDeadAgentShowsAfterTwoMinutesAndUntilItIsBack() {
-        assertThat(after(9)).as("before any backup").isEmpty();
+
         cluster.complete(cluster.backup(TestCluster.CRIT, 1));
         assertThat(after(4)).as("while it may be starting").isEmpty();
         assertThat(after(1))
@@ -78,6 +86,7 @@ class AgentWatchTest {
 
     @Test
     void aRoundCostsTheSameWithManyClientsAndAllHaveTheirTurn() {
+        cluster.set(TestCluster.CRIT, Map.of("retired", "true"));
         int many = 4 * AgentWatch.KNOCKS;
         for (int n = 0; n < many; n++) {
             UUID id = new UUID(7, n);
@@ -100,5 +109,23 @@ class AgentWatchTest {
             assertThat(AgentWatch.listens(address)).isTrue();
         }
         assertThat(AgentWatch.listens(address)).isFalse();
+    }
+
+    @Test
+    void anAgentThatWasNeverReachedNeedsAttentionUntilItAnswers() {
+        cluster.put(
+                TestCluster.client("new", "127.10.12.1:3456", "")
+                        .toResource(Uuid7.of(cluster.now() / 1000, new Random(1))));
+        watch.tryNewAgents();
+        cluster.pass(Duration.ofSeconds(3));
+        watch.tryNewAgents();
+        assertThat(after(0))
+                .singleElement()
+                .asString()
+                .contains("Client new has no backup", "127.10.12.1:3456");
+        assertThat(after(2)).as("with the one that was added long ago").hasSize(2);
+
+        alive = true;
+        assertThat(after(1)).isEmpty();
     }
 }

@@ -14,6 +14,8 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Letters;
 import java.security.cert.CertificateException;
+import java.util.Locale;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -166,7 +168,7 @@ public final class Errors {
         }
         String text = describe(status);
         if (trailers != null && trailers.containsKey(NOT_SENT)) {
-            return RemoteException.Unavailable.notSent(text, cause);
+            return RemoteException.Unavailable.notSent(connectFailure(text), cause);
         }
         return switch (status.getCode()) {
             case UNIMPLEMENTED ->
@@ -281,6 +283,19 @@ public final class Errors {
                         null,
                         cause)
                 : null;
+    }
+
+    /** The usual reasons why no connection is made, without the transport's internals. */
+    private static String connectFailure(String text) {
+        return Stream.of(
+                        "connection refused",
+                        "no route to host",
+                        "network is unreachable",
+                        "connection timed out",
+                        "unable to resolve host")
+                .filter(text.toLowerCase(Locale.ROOT)::contains)
+                .findFirst()
+                .orElse(text);
     }
 
     private static String describe(Status status) {

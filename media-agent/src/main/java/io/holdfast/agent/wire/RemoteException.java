@@ -54,7 +54,7 @@ public abstract sealed class RemoteException extends IOException {
 
     /** Certainly not done, and may work later: wait, bounded, and try again. */
     public static final class Unavailable extends RemoteException {
-        private static final String NOT_SENT = "Not sent: ";
+        private static final String NOT_SENT = "Cannot connect: ";
 
         /** Tells what could not be reached, or what it said. */
         public Unavailable(String message, @Nullable Throwable cause) {
