@@ -91,8 +91,9 @@
         <div class="row">
           @if(visit.rights().maySomewhere(Permission.RESTORE))<a class="btn primary" href="/restore">@template.kit.i("restore")Restore something</a>@endif
           <a class="btn" href="/dr?show=loss">See what may be lost${sites.atDr() ? ", and the way home" : ""}</a></div>
+        @if(sites.view().waiting() > 0)<div class="notice warn space">@template.kit.i("warn")<div>@if(sites.view().backedUp() == 0)<b>No client is backed up now.</b> @endif${Words.count(sites.view().waiting(), "client")} will not be backed up until the local site is back, unless you add a stand-in at DR.</div><a class="btn" href="/clients">See the clients</a></div>@endif
         @if(sites.view().backedUp() > 0)<p class="space">The name of a client now means its machine at DR. Restore onto it first: the next backup is of that machine.</p>@endif
-        <p class="space soft">@if(sites.linked())${Sites.title(sites.there())} answers, and cannot do harm@else If ${there} comes back by itself, it cannot do harm@endif: it is fenced as soon as it hears of this. You can go to sleep.</p>
+        <p class="space soft">@if(sites.linked())${Sites.title(sites.there())} answers, and cannot do harm@else If ${there} comes back by itself, it cannot do harm@endif: it is fenced as soon as it hears of this.</p>
       </section>
     @endif
   @endif

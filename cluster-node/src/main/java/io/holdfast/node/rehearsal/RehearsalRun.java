@@ -21,6 +21,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.RehearsalCoverage;
 import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.StepView;
 import io.holdfast.node.jobs.AgentWords;
@@ -64,7 +65,6 @@ final class RehearsalRun {
     private static final Duration LIMIT = Duration.ofMinutes(25);
 
     private static final int MAX_FINDINGS = 100;
-    private static final int MAX_CLIENTS = 200;
 
     /** Most problems that are kept of one sample, and of all: a report has a largest size. */
     private static final int MAX_SAMPLE_PROBLEMS = 20;
@@ -284,7 +284,7 @@ final class RehearsalRun {
             if (critical && fate.equals("GOES_ON") && at != null && firstCritical == null) {
                 firstCritical = orderable(lookup, client) ? sinceCommand() : null;
             }
-            if (clients.size() < MAX_CLIENTS) {
+            if (clients.size() < RehearsalCoverage.MOST_CLIENTS) {
                 clients.add(
                         new RehearsalView.Client(
                                 client.view().name(),

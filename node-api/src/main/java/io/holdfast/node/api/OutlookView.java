@@ -43,6 +43,7 @@ public record OutlookView(
      * @param started when; absent when its report cannot be read
      * @param gaps how many it names
      * @param finding its first problem, or what became of its samples
+     * @param coverage how many clients worked; absent when its report cannot be read
      */
     public record Rehearsal(
             UUID id,
@@ -50,5 +51,17 @@ public record OutlookView(
             RehearsalView.Verdict verdict,
             RehearsalView.Rto rto,
             int gaps,
-            String finding) {}
+            String finding,
+            @Nullable RehearsalCoverage coverage) {
+        /** Without coverage. */
+        public Rehearsal(
+                UUID id,
+                @Nullable Moment started,
+                RehearsalView.Verdict verdict,
+                RehearsalView.Rto rto,
+                int gaps,
+                String finding) {
+            this(id, started, verdict, rto, gaps, finding, null);
+        }
+    }
 }

@@ -39,6 +39,7 @@ public final class RehearsalText {
                 of.pieces(),
                 of.protectedPieces(),
                 of.atRisk());
+        line(page, "  site %s: %s", view.site(), RehearsalCoverage.of(view).text());
         line(page, "Recovery time, from the command");
         line(page, "  writable                     %s", millis(view.rto().writable()));
         line(page, "  first critical backup ready  %s", millis(view.rto().firstCritical()));

@@ -3,6 +3,7 @@ package io.holdfast.node.client;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
 import io.holdfast.node.api.OutlookView;
+import io.holdfast.node.api.RehearsalCoverage;
 import io.holdfast.node.api.RehearsalView;
 import io.holdfast.standard.RehearsalResource;
 import io.holdfast.standard.Resource;
@@ -33,7 +34,8 @@ public final class RehearsalReports {
                                 r.verdict(),
                                 r.rto(),
                                 r.gaps().size(),
-                                finding(r)))
+                                finding(r),
+                                RehearsalCoverage.of(r)))
                 .orElseGet(() ->
                         new OutlookView.Rehearsal(
                                 resource.id(),

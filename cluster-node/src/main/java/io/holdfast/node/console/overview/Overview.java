@@ -5,6 +5,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Outcomes;
 import io.holdfast.node.api.OutlookView;
+import io.holdfast.node.api.RehearsalCoverage;
 import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StoreForecast;
@@ -35,6 +36,8 @@ public record Overview(
         boolean seesAll,
         List<String> unknown) {
     private static final int NEEDS = 6;
+    private static final String REHEARSALS = "/dr#rehearsals";
+    private static final String TAKEOVER = "DR takes over in";
 
     /**
      * One of the numbers below the title.
@@ -196,15 +199,19 @@ public record Overview(
     }
 
     private Figure rehearsed() {
-        String link = "/dr#rehearsals";
-        String label = "Back in service at DR in";
+
         if (rehearsals.isEmpty()) {
             return seesAll
                     ? new Figure(
-                            link, label, "Unknown", "", "soft", "the rehearsals cannot be read")
+                            REHEARSALS,
+                            TAKEOVER,
+                            "Unknown",
+                            "",
+                            "soft",
+                            "the rehearsals cannot be read")
                     : new Figure(
-                            link,
-                            label,
+                            REHEARSALS,
+                            TAKEOVER,
                             "Not shown",
                             "",
                             "soft",
@@ -212,21 +219,33 @@ public record Overview(
         }
         List<OutlookView.Rehearsal> all = rehearsals.get();
         if (all.isEmpty()) {
-            return new Figure(link, label, "Unknown", "", "soft", "never rehearsed");
+            return new Figure(REHEARSALS, TAKEOVER, "Unknown", "", "soft", "never rehearsed");
         }
-        Long millis = all.getFirst().rto().writable();
-        Moment at = all.getFirst().started();
-        return millis == null
-                        || at == null
-                        || all.getFirst().verdict() == RehearsalView.Verdict.FAILED
-                ? new Figure(link, label, "Unknown", "", "bad", "the last rehearsal failed")
-                : new Figure(
-                        link,
-                        label,
-                        Words.span(millis / 1e3),
-                        "measured",
-                        "soft",
-                        "rehearsed on " + Words.date(at));
+        return rehearsed(all.getFirst());
+    }
+
+    /** The time alone would hide that DR may take over and serve nobody. */
+    static Figure rehearsed(OutlookView.Rehearsal last) {
+        Long millis = last.rto().writable();
+        Moment at = last.started();
+        RehearsalCoverage coverage = last.coverage();
+        if (millis == null || at == null || last.verdict() == RehearsalView.Verdict.FAILED) {
+            return new Figure(
+                    REHEARSALS, TAKEOVER, "Unknown", "", "bad", "the last rehearsal failed");
+        }
+        boolean covered =
+                coverage != null
+                        && coverage.restored() > 0
+                        && coverage.backedUp() == coverage.clients();
+        return new Figure(
+                REHEARSALS,
+                TAKEOVER,
+                Words.span(millis / 1e3),
+                "measured",
+                covered ? "soft" : "warn",
+                "rehearsed on "
+                        + Words.date(at)
+                        + (coverage == null ? "" : ": " + coverage.text()));
     }
 
     /** Empty when the outcomes are unknown. */

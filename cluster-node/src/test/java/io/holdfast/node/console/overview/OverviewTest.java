@@ -4,12 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.Outcomes;
+import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.client.ApiJson;
+import io.holdfast.node.client.RehearsalReports;
 import io.holdfast.node.rest.FakeNodeApi;
+import io.holdfast.standard.RehearsalResource;
+import io.holdfast.standard.Resource;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -132,5 +138,18 @@ class OverviewTest {
                 Outcomes.NONE,
                 Outcomes.NONE,
                 "");
+    }
+
+    @Test
+    void aRehearsalThatRestoredNothingSaysSo() {
+        RehearsalView report = FakeNodeApi.rehearsal();
+        Resource stored =
+                new RehearsalResource("r", "GAPS", ApiJson.print(report), "text")
+                        .toResource(report.id());
+        Overview.Figure figure =
+                Overview.rehearsed(RehearsalReports.inShort(Stream.of(stored)).getFirst());
+        assertThat(figure.note())
+                .endsWith("1 of 2 clients could be backed up there, 0 were restored");
+        assertThat(figure.tone()).isEqualTo("warn");
     }
 }

@@ -1,0 +1,44 @@
+package io.holdfast.node.api;
+
+/**
+ * How many clients a rehearsal has shown to work at the site that takes over.
+ *
+ * @param clients in its report, which lists at most {@value #MOST_CLIENTS}
+ * @param backedUp of these, how many would be backed up there: they have an agent at that site, and it answered
+ * @param restored of how many a sample was restored there without a problem
+ */
+public record RehearsalCoverage(int clients, int backedUp, int restored) {
+    /** A report lists no more clients; critical ones come first. */
+    public static final int MOST_CLIENTS = 200;
+
+    /** Counts in a report. */
+    public static RehearsalCoverage of(RehearsalView report) {
+        return new RehearsalCoverage(
+                report.clients().size(),
+                (int)
+                        report.clients().stream()
+                                .filter(client ->
+                                        client.fate().equals("GOES_ON") && client.agentAnswers())
+                                .count(),
+                (int)
+                        report.samples().stream()
+                                .filter(sample ->
+                                        sample.how().equals("RESTORED")
+                                                && sample.problems().isEmpty())
+                                .map(RehearsalView.Sample::client)
+                                .distinct()
+                                .count());
+    }
+
+    /** As {@code 2 of 3 clients could be backed up there, 1 was restored}. */
+    public String text() {
+        return backedUp
+                + " of "
+                + (clients < MOST_CLIENTS ? "" : "the first ")
+                + Counts.of(clients, "client")
+                + " could be backed up there, "
+                + restored
+                + (restored == 1 ? " was" : " were")
+                + " restored";
+    }
+}
