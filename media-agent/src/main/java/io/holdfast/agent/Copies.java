@@ -123,8 +123,14 @@ final class Copies {
     /** What a method does for a restore, with all that a copy needs around it; unchanged when it is none. */
     Method.Transfer around(Identifier input, Method.Restore restore, Method.Transfer writing) {
         Optional<String> kind = restore.output().param("copy");
-        if (kind.isEmpty() || restore.order().getDryRun()) {
+        if (kind.isEmpty()) {
             return writing;
+        }
+        if (restore.order().getDryRun()) {
+            return (storage, monitor) -> {
+                requirePossible(restore.output());
+                return writing.run(storage, monitor);
+            };
         }
         return (storage, monitor) -> {
             await(monitor);
@@ -144,10 +150,9 @@ final class Copies {
         }
     }
 
-    /** Makes room, and notes the folder before it is there. */
-    private Copy begin(String kind, Identifier input, Method.Restore restore, JobMonitor monitor)
-            throws IOException {
-        Path target = Path.of(restore.output().location());
+    /** Refuses, also in a dry run, a copy that lacks its folder or its program. */
+    private void requirePossible(Identifier output) throws IOException {
+        Path target = Path.of(output.location());
         Path above = Objects.requireNonNullElse(target.getParent(), target);
         if (!Files.isDirectory(above)) {
             throw new JobFailed(
@@ -157,6 +162,18 @@ final class Copies {
             throw new JobFailed(
                     "A copy needs a new folder, and " + target + " is there; nothing was restored");
         }
+        Optional<String> program = output.param("program");
+        if (program.isPresent()) {
+            hooks.requireOwn(program.get());
+        }
+    }
+
+    /** Makes room, and notes the folder before it is there. */
+    private Copy begin(String kind, Identifier input, Method.Restore restore, JobMonitor monitor)
+            throws IOException {
+        requirePossible(restore.output());
+        Path target = Path.of(restore.output().location());
+        Path above = Objects.requireNonNullElse(target.getParent(), target);
         Copy copy =
                 new Copy(
                         restore.job(),
@@ -166,9 +183,7 @@ final class Copies {
                         restore.output().param("program").orElse(""),
                         clock.millis(),
                         inode(above));
-        if (!copy.program().isEmpty()) {
-            hooks.requireOwn(copy.program());
-        }
+
         for (Copy old : noted()) {
             if (copy.madeMillis() - old.madeMillis() > KEPT.toMillis()
                     || (copy.isTest() && old.isTest() && old.of().equals(copy.of()))) {

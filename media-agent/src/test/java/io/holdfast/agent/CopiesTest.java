@@ -190,4 +190,16 @@ class CopiesTest {
                 .contains("it would fill its disk");
         assertThat(tests).isEmptyDirectory();
     }
+
+    @Test
+    void aDryRunFindsThatTheTestFolderIsMissing() {
+        Path target = dir.resolve("missing/test-1");
+        JobOrder.Builder order =
+                fixture.restoreOrder(backup, made, target)
+                        .setOutput(fixture.agentId("WRITE:copy:test", target.toString()));
+        order.getRestoreBuilder().setDryRun(true);
+        Outcome outcome = fixture.run(order.build()).outcome;
+        assertThat(outcome.getState()).isEqualTo(Outcome.State.FAILED);
+        assertThat(outcome.getMessage()).contains("The folder for copies", "is not there");
+    }
 }

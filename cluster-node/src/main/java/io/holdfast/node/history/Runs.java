@@ -20,16 +20,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** What the record has to tell the history. Pure. */
 final class Runs {
+    /** How nodes and agents, also older ones, word a refusal. A job has no state of its own for it. */
+    private static final Pattern REFUSAL = Pattern.compile("^Refused\\b|[Nn]othing was restored");
+
     private Runs() {}
 
-    /** How a job counts. A dry run does not, nor a restore that was stopped, nor a backup that runs or goes on as another job. */
+    /** How a job counts. A dry run does not, nor a restore that was stopped or refused, nor a backup that runs or goes on as another job. */
     static Optional<Outcome> outcome(JobRecord job) {
         if (!job.kind().equals("backup")) {
-            boolean ended = job.state().isComplete() || job.state() == JobState.FAILED;
+            boolean ended =
+                    job.state().isComplete()
+                            || (job.state() == JobState.FAILED && !wasRefused(job));
             return job.kind().equals("restore") && ended && !JobPlanner.isDryRun(job.job())
                     ? Optional.of(
                             job.state().isComplete() ? Outcome.RESTORED : Outcome.RESTORE_FAILED)
@@ -43,6 +49,10 @@ final class Runs {
             case COMPLETE_WITH_WARNINGS ->
                     Optional.of(made(job, Outcome.WARNED, Outcome.WARNED_AT_BOTH));
         };
+    }
+
+    private static boolean wasRefused(JobRecord restore) {
+        return REFUSAL.matcher(restore.message()).find();
     }
 
     private static Outcome made(JobRecord job, Outcome atOne, Outcome atBoth) {
