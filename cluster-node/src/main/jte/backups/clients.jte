@@ -21,7 +21,7 @@
     @template.backups.choice(query, "show", "attention", "Need attention " + Words.count(model.matching("attention").size()))
   </span>
   <span class="legend p3 end">
-    <span><svg aria-hidden="true" viewBox="0 0 9 9"><rect class="f-good" x="2" width="5" height="9"/></svg>at both sites</span>
+    <span><svg aria-hidden="true" viewBox="0 0 9 9"><rect class="f-good" x="2" width="5" height="9"/></svg>copied to both sites</span>
     <span><svg aria-hidden="true" viewBox="0 0 9 9"><rect class="f-warn" x="2" y="3" width="5" height="6"/></svg>one site</span>
     <span><svg aria-hidden="true" viewBox="0 0 9 9"><rect class="f-bad" x="2" y="6" width="5" height="3"/></svg>failed</span>
     <span><svg aria-hidden="true" viewBox="0 0 9 9"><rect class="s-bad" x="2.5" y="5.5" width="4" height="3"/></svg>missed</span></span>

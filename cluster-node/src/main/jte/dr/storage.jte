@@ -12,7 +12,7 @@
   <header><h2 id="stores-title">Stores</h2>
     @if(maintains)<div class="row" id="verify">@template.kit.cli("holdfast verify --heal")<a class="btn ${model.has("damage") ? "primary" : ""}" href="/do/verify?heal=true&amp;back=/storage">@template.kit.i("check")Verify and mend …</a></div>@endif</header>
   <table>
-    <thead><tr><th>Store</th><th class="num">Stored</th><th class="num">Free</th><th class="p2 barcell">Filled</th><th>Outlook</th></tr></thead>
+    <thead><tr><th>Store</th><th class="num">On disk</th><th class="num">Free</th><th class="p2 barcell">Filled</th><th>Outlook</th></tr></thead>
     <tbody>@for(var store : model.stores())
       <tr><td><b>${store.site()}</b><small class="nowrap">${store.endpoint()}</small></td>
         @if(store.reachable())
@@ -27,6 +27,7 @@
         @endif</tr>
     @endfor</tbody>
   </table>
+  <p class="space">${model.savings(visit.sites().here().site())}</p>
   @if(moves && model.has("storage-lost"))<p class="space"><a class="btn" href="/do/storage/failback?back=/storage">Bring the storage home …</a></p>@endif
   @template.dr.unknown(model.devices())
   @if(model.devices().value() != null)
@@ -42,15 +43,15 @@
     <header><h2 id="biggest-title">Who fills it</h2><a href="/clients">All clients</a></header>
     @template.dr.unknown(model.history())
     @if(model.history().value() != null)
-      !{var history = model.history().value(); var biggest = StoragePage.biggest(history); long all = history.total().storedBytes();}
-      @if(history.unknown() != null)<p class="warn">Not known at the moment: ${history.unknown()}</p>
-      @elseif(biggest.isEmpty())<p>Nothing was added within 30 days.</p>
+      !{var history = model.history().value(); var biggest = StoragePage.biggest(history); long all = StoragePage.backupBytes(history).orElse(-1L);}
+      @if(all < 0)<p class="warn">Not known at the moment: a catalog does not answer, or runs an older release.</p>
+      @elseif(biggest.isEmpty())<p>There is no backup yet.</p>
       @else
         <table>
-          <thead><tr><th>Client</th><th class="num">Its files</th><th class="num">Added in 30 days</th><th class="p3">Of ${Sizes.of(all)}</th></tr></thead>
+          <thead><tr><th>Client</th><th class="num">Newest backup</th><th class="num">All its backups</th><th class="p3">Of ${Sizes.of(all)}</th></tr></thead>
           <tbody>@for(var client : biggest)
-            <tr><td><a href="${Links.client(client.name())}">${client.name()}</a></td><td class="num">${Sizes.of(client.sizeBytes())}</td><td class="num">${Sizes.of(client.total().storedBytes())}</td>
-              <td class="p3"><meter max="${all}" value="${client.total().storedBytes()}" aria-label="Share of all that was added"></meter></td></tr>
+            <tr><td><a href="${Links.client(client.name())}">${client.name()}</a></td><td class="num">${Sizes.of(client.sizeBytes())}</td><td class="num">${Sizes.of(StoragePage.size(client))}</td>
+              <td class="p3"><meter max="${all}" value="${StoragePage.size(client)}" aria-label="Share of all backups"></meter></td></tr>
           @endfor</tbody>
         </table>
       @endif

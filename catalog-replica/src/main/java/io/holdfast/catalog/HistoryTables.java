@@ -34,8 +34,9 @@ final class HistoryTables {
 
     private static final String PIECES =
             """
-            SELECT c.client_id, c.pieces, n.piece_id, n.backup_time, n.size_bytes
-            FROM (SELECT client_id, COUNT(*) AS pieces FROM piece p WHERE @ GROUP BY client_id) c
+            SELECT c.client_id, c.pieces, n.piece_id, n.backup_time, n.size_bytes, c.bytes
+            FROM (SELECT client_id, COUNT(*) AS pieces, SUM(size_bytes * 1.0) AS bytes FROM piece p
+              WHERE @ AND NOT EXISTS (SELECT 1 FROM piece_tombstone t WHERE t.piece_id = p.piece_id) GROUP BY client_id) c
             JOIN piece n ON n.piece_id = (
                 SELECT p.piece_id FROM piece p WHERE p.client_id = c.client_id
                 AND NOT EXISTS (SELECT 1 FROM piece_tombstone t WHERE t.piece_id = p.piece_id)
@@ -260,34 +261,21 @@ final class HistoryTables {
                 day);
     }
 
-    /** Counts in an index, and takes the few forgotten ones off: no piece is looked up but these and the newest. */
+    /** Counts the pieces without a tombstone. Their sizes are summed as decimals: clients report them, and integers could overflow. */
     List<ClientPieces> pieces(Optional<String> client) {
         String whose = client.isPresent() ? "p.client_id = ?" : "1 = 1";
         Object[] values = client.stream().toArray();
-        // The first table leads: all tombstones are fewer than all pieces, and may be more than one
-        // client's.
-        Map<String, Long> forgotten =
-                numbers(
-                        "SELECT p.client_id, COUNT(*) FROM "
-                                + (client.isPresent()
-                                        ? "piece p CROSS JOIN piece_tombstone t"
-                                        : "piece_tombstone t CROSS JOIN piece p")
-                                + " WHERE p.piece_id = t.piece_id AND "
-                                + whose
-                                + " GROUP BY p.client_id",
-                        row -> row.getString(1),
-                        values);
+
         return query(
                 PIECES.replace("@", whose),
                 row ->
                         ClientPieces.newBuilder()
                                 .setClient(row.getString(1))
-                                .setPieces(
-                                        row.getLong(2)
-                                                - forgotten.getOrDefault(row.getString(1), 0L))
+                                .setPieces(row.getLong(2))
                                 .setNewestId(row.getString(3))
                                 .setNewestMicros(row.getLong(4))
                                 .setNewestBytes(row.getLong(5))
+                                .setTotalBytes((long) row.getDouble(6))
                                 .build(),
                 values);
     }

@@ -102,7 +102,9 @@ public record MyData(List<Card> all, Map<UUID, Row> jobs, int skip) {
         if (inUse().isEmpty()) {
             return "Your systems are backed up no more";
         }
-        return inUse().stream().allMatch(card -> card.history().atBoth())
+        return inUse().stream()
+                        .allMatch(card ->
+                                card.history().atBoth() && card.history().silentSite() == null)
                 ? "Your data is protected"
                 : "Your data is backed up, not all of it at two sites";
     }

@@ -89,7 +89,7 @@ class ConsoleIT extends ConsoleWalk {
         browser.await("db1 is backed up");
         browser.open("/clients/db1");
         browser.press("Back up now");
-        browser.await("is safe at both sites");
+        browser.await("was copied to both sites");
         browser.look("job");
         browser.open("/");
         browser.await("Your client can be restored at both sites");

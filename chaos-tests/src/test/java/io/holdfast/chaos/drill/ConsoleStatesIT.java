@@ -125,7 +125,7 @@ class ConsoleStatesIT extends ConsoleWalk {
         Files.move(temp.resolve("socket"), temp.resolve(SOURCE).resolve(MARKUP));
         browser.open(Links.client(CLIENT));
         browser.press("Back up now");
-        browser.await("is safe at both sites");
+        browser.await("was copied to both sites");
         browser.await(browser.page.getByRole(AriaRole.LOG).getByText(MARKUP));
         browser.look("job-log");
     }

@@ -117,7 +117,7 @@ class PortalIT extends PortalWalk {
 
         Files.move(away, cluster.source);
         browser.press("Fixed, run again");
-        browser.await("is safe at both sites");
+        browser.await("was copied to both sites");
         browser.look("portal-backed-up");
         browser.press("To my data");
         browser.await("Your data is protected");

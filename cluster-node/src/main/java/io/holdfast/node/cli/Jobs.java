@@ -309,7 +309,12 @@ final class Jobs {
                             + " new, "
                             + Text.bytes(p.bytesStored())
                             + " stored"
-                            + String.format(Locale.ROOT, " (ratio %.1f)", p.dedupRatio()));
+                            + (p.sourceBytes() <= p.bytesStored()
+                                    ? ""
+                                    : String.format(
+                                            Locale.ROOT,
+                                            " (%.1f %% of its size)",
+                                            100.0 * p.bytesStored() / p.sourceBytes())));
         } else {
             line(text, "bytes", Text.bytes(p.bytesRead()) + " restored");
         }

@@ -63,6 +63,7 @@ public final class HistoryService implements HistoryApi {
     private final Supplier<Predicate<JobRecord>> proven;
     private final Predicate<ClusterState> forgottenProven;
     private final Function<RecordView, Stream<Fact>> heard;
+    private final Predicate<Site> isSilent;
     private final InstantSource clock;
     private final Map<Long, ReadDay> remembered = new ConcurrentHashMap<>();
 
@@ -74,6 +75,7 @@ public final class HistoryService implements HistoryApi {
      * @param proven whether a job's piece may be shown at both sites, as of now
      * @param forgottenProven the same of all jobs that a record has forgotten
      * @param heard what this node knows of clients beside the record
+     * @param isSilent whether no node of another site answers
      */
     HistoryService(
             Site site,
@@ -83,8 +85,10 @@ public final class HistoryService implements HistoryApi {
             Supplier<Predicate<JobRecord>> proven,
             Predicate<ClusterState> forgottenProven,
             Function<RecordView, Stream<Fact>> heard,
+            Predicate<Site> isSilent,
             InstantSource clock) {
         this.heard = heard;
+        this.isSilent = isSilent;
         this.site = site;
         this.record = record;
         this.catalogs = catalogs;
@@ -102,6 +106,7 @@ public final class HistoryService implements HistoryApi {
             Supplier<List<StatusView.Store>> stores,
             Protector protector,
             Function<RecordView, Stream<Fact>> heard,
+            Predicate<Site> isSilent,
             InstantSource clock) {
         return new HistoryService(
                 site,
@@ -111,6 +116,7 @@ public final class HistoryService implements HistoryApi {
                 protector::shown,
                 protector::areForgottenShown,
                 heard,
+                isSilent,
                 clock);
     }
 
@@ -150,6 +156,10 @@ public final class HistoryService implements HistoryApi {
                         now);
         Optional<Tally> sums = summing.join();
         Tally tally = sums.orElseGet(() -> new Tally(clients, 0, 0));
+        Optional<Site> silentSite =
+                Stream.of(Site.LOCAL, Site.DR)
+                        .filter(other -> other != site && isSilent.test(other))
+                        .findFirst();
         return new HistoryView(
                 sums.isPresent()
                         ? null
@@ -158,7 +168,7 @@ public final class HistoryService implements HistoryApi {
                                         .map(Endpoint::toString)
                                         .collect(Collectors.joining(", ")),
                 clients.stream()
-                        .map(client -> standings.of(client, tally.of(client.id())))
+                        .map(client -> standings.of(client, tally.of(client.id()), silentSite))
                         .sorted(Standings.WORST_FIRST)
                         .toList(),
                 tally.days());
@@ -276,7 +286,14 @@ public final class HistoryService implements HistoryApi {
 
     /** Of a client that has changed its catalog. */
     private static ClientPieces together(ClientPieces one, ClientPieces other) {
-        return (one.getNewestMicros() > other.getNewestMicros() ? one : other)
-                .toBuilder().setPieces(one.getPieces() + other.getPieces()).build();
+        ClientPieces.Builder both =
+                (one.getNewestMicros() > other.getNewestMicros() ? one : other)
+                        .toBuilder()
+                                .setPieces(one.getPieces() + other.getPieces())
+                                .clearTotalBytes();
+        if (one.hasTotalBytes() && other.hasTotalBytes()) {
+            both.setTotalBytes(one.getTotalBytes() + other.getTotalBytes());
+        }
+        return both.build();
     }
 }

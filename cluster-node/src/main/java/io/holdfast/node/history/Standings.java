@@ -12,6 +12,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Expiry;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Site;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -90,7 +91,7 @@ final class Standings {
 
     private record Point(long micros, boolean atBoth, long bytes) {}
 
-    HistoryView.Client of(RecordView.Client client, Tally.Line sums) {
+    HistoryView.Client of(RecordView.Client client, Tally.Line sums, Optional<Site> silent) {
         ClientResource view = client.view();
         Optional<ClientPieces> listed =
                 pieces.map(all ->
@@ -144,7 +145,11 @@ final class Standings {
                 sums.last24h,
                 sums.last7d,
                 sums.total,
-                new String(sums.strip));
+                new String(sums.strip),
+                listed.filter(l -> l.hasTotalBytes() || l.getPieces() == 0)
+                        .map(ClientPieces::getTotalBytes)
+                        .orElse(null),
+                silent.map(Site::word).orElse(null));
     }
 
     /** The jobs of a client that have made a piece, newest first. */

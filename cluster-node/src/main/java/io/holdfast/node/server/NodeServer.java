@@ -572,7 +572,14 @@ final class NodeServer implements AutoCloseable {
         parts.add(clerk.api());
         parts.add(
                 HistoryService.of(
-                        site, log::state, peers, status::stores, protector, agents::facts, clock));
+                        site,
+                        log::state,
+                        peers,
+                        status::stores,
+                        protector,
+                        agents::facts,
+                        other -> watch.silentSince(other).isPresent(),
+                        clock));
         parts.add(new JobSearch(log::state, api, journal, protector, clock));
         parts.add(methods);
         Registrar registrar = Registrar.of(log, api.serving());

@@ -207,7 +207,9 @@ public final class Views {
                 ended && now.getBytesDurable() == 0 ? stored : now.getBytesDurable(),
                 now.getChunksDurable(),
                 source,
-                stored == 0 || source == 0 ? 1 : (double) source / stored,
+                source == 0 || !job.kind().equals("backup")
+                        ? 1
+                        : (double) source / Math.max(1, stored),
                 seconds,
                 outcome == null || job.kind().equals("backup")
                         ? null

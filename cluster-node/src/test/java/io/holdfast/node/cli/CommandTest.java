@@ -179,7 +179,8 @@ class CommandTest {
     void aBackupIsStartedAtTheWritableNodeAndWatchedToItsEnd() throws IOException {
         Result r = asked("backup", "crit", "--full");
         assertThat(r.code()).as(r.err()).isZero();
-        assertThat(r.out()).contains("Full backup of crit: COMPLETE", "ratio 8.0", "-> 127.50.4.4");
+        assertThat(r.out())
+                .contains("Full backup of crit: COMPLETE", "12.5 % of its size", "-> 127.50.4.4");
         assertThat(LOCAL.asked).contains("backup crit full null op as operator operator");
         assertThat(DR.asked).containsOnly("health");
         assertThat(asked("backup", "crit", "--no-wait", "--json").json().get("state").asText())

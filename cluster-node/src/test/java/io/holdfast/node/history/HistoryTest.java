@@ -22,8 +22,11 @@ import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.Outcomes;
 import io.holdfast.node.api.Recoverability;
+import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.client.ApiJson;
+import io.holdfast.node.console.dr.Asked;
+import io.holdfast.node.console.dr.StoragePage;
 import io.holdfast.node.init.Seal;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.Scheduler;
@@ -74,6 +77,7 @@ class HistoryTest {
     private Database dr;
     private Chronicle leader = newLeader();
     private long used;
+    private Site silentSite = Site.WITNESS;
 
     private final class Database implements CatalogHistory {
         final CatalogDatabase sql;
@@ -153,6 +157,7 @@ class HistoryTest {
                 () -> JobRecord::isProtected,
                 _ -> true,
                 _ -> Stream.empty(),
+                other -> other == silentSite,
                 clock);
     }
 
@@ -444,5 +449,62 @@ class HistoryTest {
         local.dead = true;
         dr.dead = true;
         assertThatThrownBy(() -> feed(cursor, null)).hasMessage("No catalog answers");
+    }
+
+    @Test
+    void nothingIsAtBothSitesWhileOneIsLost() throws Exception {
+        cluster.markProtected(backUp(1));
+        silentSite = Site.DR;
+        assertThat(sentence())
+                .contains("now at the local site only: DR does not answer")
+                .doesNotContain("both");
+    }
+
+    @Test
+    void storageShowsTheSizeOfAllBackupsBesideTheirSizeOnDisk() throws Exception {
+        long size =
+                backUp(1).row().orElseThrow().sizeBytes()
+                        + backUp(2).row().orElseThrow().sizeBytes();
+        assertThat(crit(Site.LOCAL).backupBytes()).isPositive().isEqualTo(size);
+        StoragePage page =
+                new StoragePage(
+                        List.of(
+                                new StatusView.Store(
+                                        "local", "s", true, size / 2, size / 2, size / 2)),
+                        List.of(),
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        new Asked<>(node(Site.LOCAL).history(HistoryApi.Period.MONTH), null));
+        assertThat(page.savings("local")).contains(Sizes.of(size), Sizes.of(size / 2), "2.0 to 1");
+        assertThat(page.savings("dr")).contains("not known");
+    }
+
+    @Test
+    void aRefusedRestoreDoesNotCountAsFailed() throws Exception {
+        JobRecord backup = backUp(1);
+        assertThat(Runs.outcome(failedRestore(backup, 2, "/x is not empty; nothing was restored")))
+                .isEmpty();
+        assertThat(Runs.outcome(failedRestore(backup, 3, "A chunk is damaged")))
+                .get()
+                .hasToString("RESTORE_FAILED");
+    }
+
+    private JobRecord failedRestore(JobRecord backup, int number, String message) {
+        var job =
+                JobPlanner.restore(
+                        backup.row().orElseThrow(),
+                        cluster.lookup().client("crit"),
+                        "/x",
+                        null,
+                        List.of(),
+                        Overwrite.REFUSE,
+                        false,
+                        null,
+                        TestCluster.jobId(number));
+        return cluster.end(
+                cluster.open(job, "restore", TestCluster.CRIT, ""), JobState.FAILED, message);
     }
 }

@@ -61,6 +61,8 @@ public record HistoryView(@Nullable String unknown, List<Client> clients, List<D
      * @param last7d of today and the six days before
      * @param total of the whole period
      * @param strip the {@link Outcomes#letter} of each day, oldest first; empty when unknown
+     * @param backupBytes of the sources in all its backups together; absent when unknown
+     * @param silentSite {@code local} or {@code dr} while that site does not answer, so that its copies cannot be restored
      */
     public record Client(
             UUID id,
@@ -79,7 +81,50 @@ public record HistoryView(@Nullable String unknown, List<Client> clients, List<D
             Outcomes last24h,
             Outcomes last7d,
             Outcomes total,
-            String strip) {}
+            String strip,
+            @Nullable Long backupBytes,
+            @Nullable String silentSite) {
+        /** As in release 0.2. */
+        public Client(
+                UUID id,
+                String name,
+                String group,
+                String policy,
+                boolean critical,
+                boolean retired,
+                @Nullable Moment newest,
+                boolean atBoth,
+                @Nullable String trouble,
+                long points,
+                long pointsAtOneSite,
+                long sizeBytes,
+                @Nullable Restore restore,
+                Outcomes last24h,
+                Outcomes last7d,
+                Outcomes total,
+                String strip) {
+            this(
+                    id,
+                    name,
+                    group,
+                    policy,
+                    critical,
+                    retired,
+                    newest,
+                    atBoth,
+                    trouble,
+                    points,
+                    pointsAtOneSite,
+                    sizeBytes,
+                    restore,
+                    last24h,
+                    last7d,
+                    total,
+                    strip,
+                    null,
+                    null);
+        }
+    }
 
     /** How many seconds a whole restore takes, as the one shows that began at {@code measured}. */
     public record Restore(double seconds, Moment measured) {}

@@ -116,7 +116,7 @@ public record JobView(
      * @param bytesDurable of those, acknowledged by the storage
      * @param chunksDurable how many chunks that is
      * @param sourceBytes what the piece represents, changed or not; 0 until known
-     * @param dedupRatio sourceBytes / bytesStored (1 when nothing is known); larger is better
+     * @param dedupRatio sourceBytes / bytesStored (by 1 when nothing was stored; 1 when nothing is known); larger is better
      * @param seconds from the order until now or until the outcome
      * @param firstByteMillis restore: from the order to the first byte written
      */

@@ -66,6 +66,17 @@ public record Recoverability(List<String> parts) {
 
     private static String where(HistoryView.Client client) {
         long alone = client.pointsAtOneSite();
+        if (client.silentSite() != null) {
+            return (client.silentSite().equals("dr")
+                            ? ", now at *the local site only*: DR does not answer."
+                            : ", now at *DR only*: the local site does not answer.")
+                    + (alone == 0
+                            ? ""
+                            : " "
+                                    + Counts.of(alone, "point")
+                                    + (alone == 1 ? " has" : " have")
+                                    + " no second copy.");
+        }
         if (client.atBoth()) {
             return alone == 0
                     ? ", at *both sites*."

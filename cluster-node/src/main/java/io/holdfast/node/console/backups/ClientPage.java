@@ -112,7 +112,7 @@ public record ClientPage(
             return "no backup yet in this time";
         }
         if (all.atBoth() == all.due()) {
-            return Words.count(all.due(), "backup") + ", all at both sites";
+            return Words.count(all.due(), "backup") + ", all copied to both sites";
         }
         return Words.count(all.good())
                 + " good ("
@@ -128,15 +128,22 @@ public record ClientPage(
         return count == 0 ? "" : ", " + Words.count(count) + " " + what;
     }
 
-    /** Whether a point is proven at both sites, and kept by both. */
-    public static boolean isAtBoth(PieceView point) {
+    /** Whether a point is proven at both sites, kept by both, and both answer. */
+    public boolean isAtBoth(PieceView point) {
+        return isCopied(point) && client().silentSite() == null;
+    }
+
+    private static boolean isCopied(PieceView point) {
         return point.protection() == Protection.DR_PROTECTED && point.keptAt().size() == 2;
     }
 
     /** Where a point is. */
-    public static String where(PieceView point) {
+    public String where(PieceView point) {
         if (isGone(point)) {
             return Letters.lower(point.state());
+        }
+        if (isCopied(point) && !isAtBoth(point)) {
+            return "now only at " + ("dr".equals(client().silentSite()) ? "local" : "DR");
         }
         return isAtBoth(point)
                 ? "both sites"

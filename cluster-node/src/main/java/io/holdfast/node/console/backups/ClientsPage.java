@@ -52,6 +52,12 @@ public record ClientsPage(
                     + Words.count(inUse.size(), "client")
                     + (troubled == 1 ? " needs attention" : " need attention");
         }
+        String silent = inUse.getFirst().silentSite();
+        if (silent != null) {
+            return "Backups can be restored at one site only: "
+                    + (silent.equals("dr") ? "DR" : "local")
+                    + " does not answer";
+        }
         long safe =
                 inUse.stream().filter(c -> hasTwoSites ? c.atBoth() : c.newest() != null).count();
         return Words.count(safe)

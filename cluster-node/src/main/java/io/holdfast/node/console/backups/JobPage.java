@@ -37,7 +37,7 @@ public record JobPage(
                     new Hint(
                             "agent did not answer",
                             "Its agent is stopped, or the machine or the way to it is down. On the machine:",
-                            "sudo systemctl status holdfast-agent"),
+                            "sudo systemctl status --all 'holdfast-agent@*'"),
                     new Hint(
                             "no space|is full",
                             "A disk is full. See what fills the stores, and what could go:",
@@ -45,7 +45,7 @@ public record JobPage(
                     new Hint(
                             "permission denied",
                             "The agent's user may not read or write there. See as whom it runs, on the machine:",
-                            "systemctl show holdfast-agent --property User"),
+                            "systemctl show 'holdfast-agent@*' --property Id,User"),
                     new Hint(
                             "no such file|does not exist|not mounted",
                             "A folder is not there. Mount its disk, or correct the client's sources. On the machine:",
@@ -152,7 +152,7 @@ public record JobPage(
                 steps.add(
                         new Step(
                                 job().outcome().equals("both-sites") ? "good" : "wait",
-                                "Safe at both sites",
+                                "Copied to both sites",
                                 Optional.ofNullable(detail.value())
                                         .map(JobView::protectedSeconds)
                                         .map(s -> "+" + Words.span(s))

@@ -35,7 +35,7 @@ public final class JobWords {
     /** On its badge. */
     public static String outcome(Row job) {
         return switch (job.outcome()) {
-            case "both-sites" -> "at both sites";
+            case "both-sites" -> "copied to both sites";
             case "one-site" -> "at one site only";
             default -> job.outcome();
         };
@@ -50,7 +50,7 @@ public final class JobWords {
                 }
                 + job.clientName()
                 + switch (job.outcome()) {
-                    case "both-sites" -> " is safe at both sites";
+                    case "both-sites" -> " was copied to both sites";
                     case "one-site" -> " is done, and at one site only";
                     case "failed" -> " failed";
                     case "cancelled" -> " was cancelled";

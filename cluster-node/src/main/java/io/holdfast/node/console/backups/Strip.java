@@ -16,7 +16,7 @@ public final class Strip {
 
     /** The kinds of days, by their {@link io.holdfast.node.api.Outcomes#letter}. */
     public enum Day {
-        BOTH('b', "f-good", " 0h4v18h-4z", "at both sites"),
+        BOTH('b', "f-good", " 0h4v18h-4z", "copied to both sites"),
         ONE('l', "f-warn", " 7h4v11h-4z", "at one site"),
         FAILED('f', "f-bad", " 12h4v6h-4z", "failed"),
         MISSED('m', "s-bad", ".5 12.5h3v5h-3z", "missed"),

@@ -14,6 +14,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -102,11 +105,45 @@ public record StoragePage(
                 .orElse("unknown");
     }
 
-    /** The clients that have added most to the store, the biggest first. */
+    /** The size of all backups, what they take on a site's disks, and the ratio of the two. */
+    public String savings(String site) {
+        List<Store> there = stores.stream().filter(store -> store.site().equals(site)).toList();
+        Optional<Long> backups = history.known().flatMap(StoragePage::backupBytes);
+        if (backups.isEmpty() || there.isEmpty() || !there.stream().allMatch(Store::reachable)) {
+            return "The size of all backups is not known at the moment.";
+        }
+        long onDisk = there.stream().mapToLong(Store::packBytes).sum();
+        return "Backups of "
+                + Sizes.of(backups.get())
+                + " take "
+                + Sizes.of(onDisk)
+                + " on disk at "
+                + site
+                + (backups.get() == 0 || onDisk == 0
+                        ? "."
+                        : String.format(
+                                Locale.ROOT,
+                                ": %.1f to 1, after deduplication and compression.",
+                                (double) backups.get() / onDisk));
+    }
+
+    /** Of all clients together; empty when that of any is unknown. */
+    public static Optional<Long> backupBytes(HistoryView history) {
+        return history.clients().stream().anyMatch(client -> client.backupBytes() == null)
+                ? Optional.empty()
+                : Optional.of(history.clients().stream().mapToLong(StoragePage::size).sum());
+    }
+
+    /** Of all backups of a client; 0 when unknown. */
+    public static long size(HistoryView.Client client) {
+        return Objects.requireNonNullElse(client.backupBytes(), 0L);
+    }
+
+    /** The clients whose backups are largest, the biggest first. */
     public static List<HistoryView.Client> biggest(HistoryView history) {
         return history.clients().stream()
-                .filter(c -> c.total().storedBytes() > 0)
-                .sorted(Comparator.comparingLong(c -> -c.total().storedBytes()))
+                .filter(client -> size(client) > 0)
+                .sorted(Comparator.comparingLong(StoragePage::size).reversed())
                 .limit(BIGGEST)
                 .toList();
     }

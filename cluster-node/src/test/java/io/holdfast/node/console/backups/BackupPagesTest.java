@@ -58,7 +58,9 @@ class BackupPagesTest {
                 .containsExactly("good", "good", "good", "wait");
         JobPage failed = page(job("failed", "The agent did not answer for 30 s"));
         assertThat(failed.steps()).extracting(JobPage.Step::tone).containsExactly("good", "bad");
-        assertThat(failed.hint().orElseThrow().command()).contains("holdfast-agent");
+        assertThat(failed.hint().orElseThrow().command()).contains("holdfast-agent@");
+        assertThat(page(job("failed", "Permission denied")).hint().orElseThrow().command())
+                .contains("holdfast-agent@");
         assertThat(page(job("failed", "Something new")).hint()).isEmpty();
     }
 
@@ -92,7 +94,7 @@ class BackupPagesTest {
 
     @Test
     void aStripSaysWhatItDraws() {
-        assertThat(Strip.label("bmb")).isEqualTo("Last 3 days: 2 at both sites, 1 missed");
+        assertThat(Strip.label("bmb")).isEqualTo("Last 3 days: 2 copied to both sites, 1 missed");
         assertThat(Strip.Day.BOTH.path("bmb")).isEqualTo("M0 0h4v18h-4zM12 0h4v18h-4z");
     }
 }
