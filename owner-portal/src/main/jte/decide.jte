@@ -13,6 +13,7 @@
         @if(back)
           <li><span class="good">@template.kit.i("check")</span>${Standing.amount(test)}</li>
           <li><span class="good">@template.kit.i("check")</span>Read back and compared by hash<span class="num">all the same</span></li>
+      @for(var database : model.databases())<li>@template.kit.i("info")<span><b class="path">${database.path()}</b>: ${database.message()}</span></li>@endfor
           @if(test.program() != null)<li><span class="good">@template.kit.i("check")</span>Started by ${test.program()}<span class="num">without an error</span></li>@endif
         @endif
         @if(!test.whole())<li><span class="warn">@template.kit.i("warn")</span>This backup does not have all of the system's data, so it certifies nothing</li>@endif

@@ -2,6 +2,7 @@ package io.holdfast.agent;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.agent.child.Children;
+import io.holdfast.agent.database.DumpChecks;
 import io.holdfast.agent.files.RestoredCheck;
 import io.holdfast.agent.files.Spare;
 import io.holdfast.agent.files.TreeRemoval;
@@ -9,6 +10,8 @@ import io.holdfast.agent.method.Method;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.proto.v1.DumpCheck;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.standard.FormatException;
@@ -39,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * copy:files}. A copy never fills its disk, and goes when the next one is made a week later; a test goes with the next test of the
  * same client. Only folders go that this agent has made itself, and noted.
  *
- * <p>A test is read back and compared with its piece. Where its output says {@code program:NAME}, that one of the agent's {@link
+ * <p>A test is read back and compared with its piece, and its databases are loaded. Where its output says {@code program:NAME}, that one of the agent's {@link
  * Hooks} is told each step in {@code HOLDFAST_STEP}: {@code prepare} before anything is written, {@code start} when all is the
  * same, and {@code remove} before the folder goes. Thread-safe.
  */
@@ -52,6 +55,7 @@ final class Copies {
 
     private final Path notes;
     private final Hooks hooks;
+    private final DumpChecks dumps;
     private final Children children;
     private final ClientKeys keys;
     private final InstantSource clock;
@@ -114,6 +118,7 @@ final class Copies {
 
     Copies(MediaAgentService.Options options, Children children) {
         this.children = children;
+        this.dumps = new DumpChecks(options.dataDir());
         this.notes = options.dataDir().resolve("copies");
         this.hooks = new Hooks(options.dataDir().resolve("hooks"), "agent", "owner's test program");
         this.keys = options.keys().get();
@@ -232,11 +237,36 @@ final class Copies {
                         .setMessage(
                                 "What was restored differs from the backup; the job's log names each path");
             }
+            loadDumps(restore, target, storage, monitor, outcome);
             monitor.phase("program");
             run(copy, "start", monitor);
         }
         return outcome.setAsideMillis(
                 TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began - worked));
+    }
+
+    /** Logs under each database's source what was proved of it. One that does not load fails the test. */
+    private void loadDumps(
+            Method.Restore restore,
+            Path target,
+            JobStorage storage,
+            JobMonitor monitor,
+            Outcome.Builder outcome)
+            throws IOException {
+        monitor.phase("load");
+        try (PieceReader piece = PieceReader.open(storage, restore.key(), restore.header())) {
+            for (DumpCheck dump : dumps.run(piece, target, restore.order().hasGrant(), monitor)) {
+                switch (dump.getResult()) {
+                    case FAILED -> throw new JobFailed(dump.getSource() + " " + dump.getText());
+                    case LOADED_IN_PART -> {
+                        monitor.warn(dump.getSource() + " " + dump.getText());
+                        outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS)
+                                .setWarnings(monitor.warnings());
+                    }
+                    default -> monitor.say(dump.getSource(), dump.getText());
+                }
+            }
+        }
     }
 
     private void run(Copy copy, String step, JobMonitor monitor) throws IOException {

@@ -3,13 +3,16 @@ package io.holdfast.agent;
 import io.grpc.Channel;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.database.DumpChecks;
 import io.holdfast.agent.files.RestoreJob;
 import io.holdfast.agent.files.RestoredCheck;
 import io.holdfast.agent.files.Spare;
 import io.holdfast.agent.files.TreeRemoval;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.piece.RemoteStorage;
+import io.holdfast.agent.proto.v1.DumpCheck;
 import io.holdfast.agent.proto.v1.EpochNamespace;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.HelloReply;
@@ -74,7 +77,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
      * @param keys what the client's backups are sealed with
      * @param storage gives a channel to the storage of a sandbox, of an id, at an endpoint; it has a
      *     certificate of {@link #ROLES}
-     * @param folder for restored samples, of this service alone; emptied when it starts
+     * @param folder for restored samples, of this service alone, in the agent's folder; emptied when it starts
      * @param workers threads of a restore
      */
     public record Options(
@@ -268,7 +271,17 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                 long chunks =
                         new RestoredCheck(keys, storage, monitor, this::problem)
                                 .run(header, folder);
+                List<DumpCheck> dumps = List.of();
+                if (problems().isEmpty()) {
+                    try (PieceReader piece =
+                            PieceReader.open(storage, sealed -> sealed.open(keys), header)) {
+                        dumps =
+                                new DumpChecks(options.folder().resolveSibling(""))
+                                        .run(piece, folder, false, monitor);
+                    }
+                }
                 return SampleReply.newBuilder()
+                        .addAllDumps(dumps)
                         .setFiles(restored.files())
                         .setBytes(restored.bytes())
                         .setChunks(chunks)

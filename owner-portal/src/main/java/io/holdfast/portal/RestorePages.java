@@ -19,6 +19,7 @@ import io.holdfast.node.console.restore.JobStep;
 import io.holdfast.node.console.restore.RestorePlan;
 import io.holdfast.node.console.restore.Selection;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.Source;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
@@ -130,6 +131,11 @@ public class RestorePages {
                     .map(JobView.LogLine::message)
                     .limit(Hint.MOST)
                     .toList();
+        }
+
+        /** What a test has proved of each database: that it loads, or only that its bytes come back. */
+        public List<JobView.LogLine> databases() {
+            return step.job().log().stream().filter(line -> Source.isNamed(line.path())).toList();
         }
 
         /** Whether it goes to a new folder. */

@@ -2,6 +2,8 @@ package io.holdfast.node.rehearsal;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.OneLine;
+import io.holdfast.agent.proto.v1.DumpCheck;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.HelloRequest;
 import io.holdfast.agent.proto.v1.RehearsalGrpc;
@@ -70,6 +72,7 @@ final class RehearsalRun {
     private static final int MAX_SAMPLE_PROBLEMS = 20;
 
     private static final int MAX_ALL_PROBLEMS = 300;
+    private static final int MAX_DATABASES = 300;
 
     private final UUID id;
     private final String node;
@@ -478,6 +481,25 @@ final class RehearsalRun {
         if (firstByte == null) {
             firstByte = atOrder + Math.clamp(reply.getFirstByteMillis(), 0, took);
         }
+        List<String> wrong = new ArrayList<>(reply.getProblemsList());
+        List<RehearsalView.Database> databases = new ArrayList<>();
+        for (DumpCheck dump : reply.getDumpsList()) {
+            String said = dump.getSource() + ": " + dump.getText();
+            if (dump.getResult() == DumpCheck.Result.FAILED) {
+                wrong.add(said);
+            } else if (dump.getResult() != DumpCheck.Result.LOADED) {
+                gap(
+                        "A database of client "
+                                + holder.view().name()
+                                + ": "
+                                + AgentWords.quoted(said));
+            }
+            if (databases.size() < Math.max(1, MAX_DATABASES / pieces)) {
+                databases.add(
+                        new RehearsalView.Database(
+                                OneLine.of(dump.getSource(), 100), dump.getResult().name()));
+            }
+        }
         return new RehearsalView.Sample(
                 row.piece(),
                 row.record().clientName(),
@@ -488,7 +510,8 @@ final class RehearsalRun {
                 AgentWords.count(reply.getBytes()),
                 AgentWords.count(reply.getChunks()),
                 Math.clamp(reply.getMillis(), 0, took),
-                found(row, reply.getProblemsList().stream().map(AgentWords::quoted).toList()));
+                found(row, wrong.stream().map(AgentWords::quoted).toList()),
+                databases);
     }
 
     /** Adds what is wrong with a sample to the problems; returns what its own part of the report says. */

@@ -178,7 +178,7 @@ final class PgArchive {
 
     static JobFailed notCreated(String object, String error) {
         return new JobFailed(
-                "%s cannot be restored, so the target is unchanged. Remove the cause, or restore without it: add '%s' to the target, as in --target 'postgres://NAME?%2$s'. %3$s"
-                        .formatted(object, Restoring.SKIP_FAILED, error));
+                "%s cannot be restored: %s. The target is unchanged. Remove the cause, or restore without it: add '%s' to the target, as in --target 'postgres://NAME?%3$s'"
+                        .formatted(object, error, Restoring.SKIP_FAILED));
     }
 }

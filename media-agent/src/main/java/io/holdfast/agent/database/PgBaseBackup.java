@@ -145,7 +145,7 @@ final class PgBaseBackup {
                 Running copying = backup.and("--pgdata=" + folder.path()).start(monitor)) {
             monitor.say("tablespaces", "the server is copied to " + folder.path() + " first");
             while (copying.isAlive()) {
-                folder.requireSpace(0);
+                folder.requireSpace();
                 Logs.pause(POLL, monitor);
             }
             copying.finish();

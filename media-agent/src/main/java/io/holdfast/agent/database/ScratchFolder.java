@@ -39,9 +39,9 @@ final class ScratchFolder implements AutoCloseable {
         return path;
     }
 
-    /** @throws JobFailed when so many more bytes would take the reserve of its disk */
-    void requireSpace(long bytes) throws IOException {
-        if (Spare.watch(path).isFull(bytes)) {
+    /** @throws JobFailed when its disk is down to its reserve */
+    void requireSpace() throws IOException {
+        if (Spare.watch(path).isFull(0)) {
             throw new JobFailed(
                     "There is not enough free space in %s. Name a folder on a larger disk as '%s' in %s"
                             .formatted(path.getParent(), SETTING, server.file()));

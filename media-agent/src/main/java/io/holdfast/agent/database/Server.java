@@ -3,7 +3,9 @@ package io.holdfast.agent.database;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.OwnFiles;
 import io.holdfast.agent.stream.Program;
+import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.text.Booleans;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,13 +40,17 @@ final class Server {
                     "programs",
                     "run-as",
                     "logs",
-                    "scratch");
+                    "scratch",
+                    "scratch-server");
 
     private final Path file;
     private final Map<String, String> settings = new HashMap<>();
 
-    private Server(Path file) {
+    private final List<String> wrapper;
+
+    private Server(Path file, List<String> wrapper) {
         this.file = file;
+        this.wrapper = wrapper;
     }
 
     /** The server that an identifier names. */
@@ -71,7 +77,7 @@ final class Server {
                     "This client knows no server %s. To let it use one, describe it in %s"
                             .formatted(name, file));
         }
-        Server server = new Server(file);
+        Server server = new Server(file, List.of());
         for (String line : OwnFiles.lines(file, folder)) {
             String[] parts = line.split("=", 2);
             if (parts.length < 2 || !KEYS.contains(parts[0].strip())) {
@@ -91,6 +97,29 @@ final class Server {
         return server;
     }
 
+    /** Another server with the same programs, each of which is started by a confining command. */
+    Server confined(List<String> confining) {
+        Server other = new Server(file, confining);
+        get("programs").ifPresent(programs -> other.settings.put("programs", programs));
+        return other;
+    }
+
+    /** A copy with one more setting. */
+    Server with(String key, String value) {
+        Server other = new Server(file, wrapper);
+        other.settings.putAll(settings);
+        other.settings.put(key, value);
+        return other;
+    }
+
+    boolean allowsScratchServer() throws JobFailed {
+        try {
+            return get("scratch-server").map(Booleans::parse).orElse(true);
+        } catch (FormatException e) {
+            throw new JobFailed("In " + file + ", scratch-server is neither yes nor no");
+        }
+    }
+
     /** Where its settings stand, or would. */
     Path file() {
         return file;
@@ -103,6 +132,7 @@ final class Server {
     /** One of the database's programs, as {@code run-as}, or else as {@code usualUser} where the agent is root. */
     Program program(String name, String usualUser) {
         return Program.of(name)
+                .wrappedIn(wrapper)
                 .with("PATH", get("programs").map(folder -> folder + ":").orElse("") + Program.PATH)
                 .as(get("run-as").orElse(ifRoot(usualUser)));
     }

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  * @param home the agent's folder
  */
 record SqliteMethod(String version, Path home) implements StreamMethod {
-    private static final String DATABASE = "database";
+    static final String DATABASE = "database";
     private static final String WAL = "-wal";
     private static final Pattern VERSION = Pattern.compile("3\\.(\\d{1,4})[.\\d]*");
     private static final int WAL_HEADER = 32;

@@ -99,6 +99,15 @@ public final class Stored {
         return Optional.empty();
     }
 
+    /** The dump at a path below the root of a piece, for a server that is thrown away. */
+    public static Stored forScratchServer(PieceReader piece, String path, JobMonitor monitor)
+            throws IOException {
+        RestoreOrder order =
+                RestoreOrder.newBuilder().setOverwrite(RestoreOrder.Overwrite.ALWAYS).build();
+        return at(piece, path, monitor, UUID.randomUUID(), order)
+                .orElseThrow(() -> new JobFailed("This backup has no dump at '" + path + "'"));
+    }
+
     /** The restore that gives a dump to a method. */
     static Method.Transfer transfer(Method.Restore restore, StreamMethod.Loading loading) {
         RestoreOrder order = restore.order();

@@ -3,6 +3,7 @@ package io.holdfast.agent.database;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 
 /** Backups and restores with a real MySQL server and its own programs. */
 class MySqlIT extends MariaDbFamilyContract {
@@ -24,5 +25,17 @@ class MySqlIT extends MariaDbFamilyContract {
     @AfterAll
     static void stopMySql() throws IOException {
         client.sh(programsOf("mysql") + "/mysqladmin --no-defaults -S maria.sock shutdown");
+    }
+
+    @Test
+    void aRestoreTestLoadsTheDumpIntoAScratchServer() throws IOException {
+        client.sh(
+                programsOf("mysql")
+                        + "/mysql --no-defaults -S maria.sock -e 'CREATE DATABASE tested; CREATE TABLE tested.t (n INT)'");
+        client.sh(
+                "printf 'socket = %s/maria.sock\\nprograms = %s\\n' $PWD "
+                        + programsOf("mysql")
+                        + " > agent/databases/mysql@tested.conf");
+        ScratchServerIT.assertLoaded("mysql://tested?server:tested");
     }
 }

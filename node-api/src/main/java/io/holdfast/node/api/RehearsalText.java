@@ -2,6 +2,7 @@ package io.holdfast.node.api;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A rehearsal's report as one page of text. Pure. */
@@ -120,9 +121,21 @@ public final class RehearsalText {
                             s.bytes(),
                             s.hashes(),
                             millis(s.millis()));
+                    Objects.requireNonNullElse(s.databases(), List.<RehearsalView.Database>of())
+                            .forEach(d ->
+                                    line(page, "          %s: %s", shorter(d.source()), proved(d)));
                     s.problems().forEach(p -> line(page, "          ! %s", shorter(p)));
                 });
         more(page, samples.size());
+    }
+
+    private static String proved(RehearsalView.Database database) {
+        return switch (database.result()) {
+            case "LOADED" -> "loaded into a scratch server";
+            case "LOADED_IN_PART" -> "loaded into a scratch server, without some objects";
+            case "FAILED" -> "does not load into a scratch server";
+            default -> "bytes compared, not loaded into a server";
+        };
     }
 
     private static void list(StringBuilder page, String title, List<String> items) {
@@ -131,7 +144,7 @@ public final class RehearsalText {
             return;
         }
         line(page, "%s", title);
-        items.stream().limit(MOST).forEach(i -> line(page, "  - %s", shorter(i)));
+        items.stream().limit(MOST).forEach(i -> line(page, "  - %s", i.replace('\n', ' ')));
         more(page, items.size());
     }
 

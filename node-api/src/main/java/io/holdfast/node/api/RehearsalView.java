@@ -155,6 +155,7 @@ public record RehearsalView(
      * @param bytes restored, or of frames that were hashed
      * @param hashes chunks or frames whose hash was right
      * @param problems what was wrong; empty when it is whole
+     * @param databases what was proved of each database in it; absent in reports of 0.2
      */
     public record Sample(
             UUID piece,
@@ -166,10 +167,38 @@ public record RehearsalView(
             long bytes,
             long hashes,
             long millis,
-            List<String> problems) {
-        /** Copies the list. */
+            List<String> problems,
+            @Nullable List<Database> databases) {
+        /** Copies the lists. */
         public Sample {
             problems = List.copyOf(problems);
+            databases = databases == null ? null : List.copyOf(databases);
+        }
+
+        /** One without databases. */
+        public Sample(
+                UUID piece,
+                String client,
+                String dataPiece,
+                String how,
+                @Nullable String agent,
+                long files,
+                long bytes,
+                long hashes,
+                long millis,
+                List<String> problems) {
+            this(
+                    piece, client, dataPiece, how, agent, files, bytes, hashes, millis, problems,
+                    List.of());
         }
     }
+
+    /**
+     * What was proved of a database's dump.
+     *
+     * @param source as {@code postgres://orders}
+     * @param result {@code LOADED} into a scratch server, {@code LOADED_IN_PART}, {@code FAILED}, or {@code BYTES_ONLY} where no
+     *     such server could be started. The report's gaps and problems have the reasons
+     */
+    public record Database(String source, String result) {}
 }

@@ -1,0 +1,93 @@
+package io.holdfast.agent.database;
+
+import static io.holdfast.agent.database.Client.complete;
+import static io.holdfast.agent.database.Client.failed;
+import static io.holdfast.agent.database.PostgresVersionsIT.warnings;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.agent.AgentFixture;
+import io.holdfast.agent.database.Client.Backup;
+import java.nio.file.Path;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** A restore test loads each database into a confined scratch server, and says what it has proved. */
+class ScratchServerIT extends DatabaseServers {
+    static AgentFixture.Run restoreTest(Backup backup) {
+        Path target = client.dir.resolve("test-" + UUID.randomUUID());
+        return client.fixture.run(
+                client.fixture
+                        .restoreOrder(backup.order(), backup.outcome(), target)
+                        .setOutput(client.fixture.agentId("WRITE:copy:test", target.toString()))
+                        .build());
+    }
+
+    static void assertLoaded(String... sources) {
+        AgentFixture.Run test = restoreTest(client.backup(sources).complete());
+        complete(test);
+        assertThat(test.log)
+                .map(line -> line.getPath() + " " + line.getMessage())
+                .containsAll(
+                        Stream.of(sources)
+                                .map(source -> source + " loaded into a scratch server")
+                                .toList());
+    }
+
+    @Test
+    void everyKindOfDatabaseIsLoaded() throws Exception {
+        startMariaDb();
+        maria("", SHOP.replace("$DB", "shop"));
+        client.sh("sqlite3 notes.db 'CREATE TABLE t AS SELECT 1'");
+        try (var server = PgTestServer.create(client, PgTestServer.DEBIAN)) {
+            server.configure("scratch = $PWD");
+            server.sql(
+                    "postgres",
+                    "CREATE ROLE app; CREATE DATABASE \"Büro 1\" OWNER app; CREATE TABLE t AS SELECT 1");
+            assertLoaded(
+                    server.source("postgres"),
+                    server.source("Büro 1"),
+                    "pgbase://" + server.name,
+                    "mariadb://shop",
+                    "sqlite://" + client.dir + "/notes.db");
+            assertThat(client.sh("ls")).doesNotContain("holdfast-scratch");
+        }
+    }
+
+    @Test
+    void aDumpSeesNothingOfTheMachineAndAnObjectThatFailsIsNamed() throws Exception {
+        try (var server = PgTestServer.create(client, PgTestServer.NEWEST)) {
+            server.sql(
+                    "postgres",
+                    """
+                    CREATE TABLE t (n int CONSTRAINT sees_the_agent CHECK ((pg_stat_file('%s/agent', true)).isdir IS NOT NULL));
+                    INSERT INTO t VALUES (1);
+                    """
+                            .formatted(client.dir));
+            Backup backup = client.backup(server.source("postgres")).complete();
+            complete(client.restore(backup, server.source("copy")));
+            assertThat(warnings(restoreTest(backup)))
+                    .contains("only with skip-failed", "sees_the_agent");
+
+            server.configure("scratch-server = no");
+            assertThat(restoreTest(backup).log.toString())
+                    .contains("not loaded into a server", "switched off");
+            server.configure("programs = /none");
+            assertThat(restoreTest(backup).log.toString())
+                    .contains("not loaded into a server", "not installed");
+        }
+    }
+
+    @Test
+    void aDumpThatDoesNotLoadFailsTheTest() throws Exception {
+        try (var server = PgTestServer.create(client, PgTestServer.DEBIAN)) {
+            client.program(
+                    "cut/pg_dump",
+                    PgTestServer.programs(PgTestServer.DEBIAN) + "/pg_dump \"$@\" | head -c 100");
+            server.configure("programs = $PWD/cut");
+            Backup backup = client.backup(server.source("postgres")).complete();
+            server.configure("");
+            assertThat(failed(restoreTest(backup))).contains("does not load into a scratch server");
+        }
+    }
+}
