@@ -46,7 +46,7 @@ record PgDatabase(Postgres postgres, String name) {
               END IF;
               $endSessions;
             END $$;
-            DROP DATABASE IF EXISTS\s\
+            DROP DATABASE IF EXISTS
             """;
 
     private static final String MISSING_RIGHTS =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.AgentFixture;
+import io.holdfast.agent.method.Method;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.NamedSource;
 import io.holdfast.agent.proto.v1.Outcome;
@@ -29,9 +30,9 @@ final class Client implements AutoCloseable {
 
     final AgentFixture fixture;
 
-    Client() throws Exception {
+    Client(Method... more) throws Exception {
         sh("chmod 1777 . && mkdir -p agent/databases agent/exec");
-        fixture = new AgentFixture(dir, new MemoryChunkStore(UUID.randomUUID()));
+        fixture = new AgentFixture(dir, new MemoryChunkStore(UUID.randomUUID()), more);
     }
 
     /** A backup that has ended. */
