@@ -316,7 +316,11 @@ final class Jobs {
                                             " (%.1f %% of its size)",
                                             100.0 * p.bytesStored() / p.sourceBytes())));
         } else {
-            line(text, "bytes", Text.bytes(p.bytesRead()) + " restored");
+            line(
+                    text,
+                    "bytes",
+                    Text.bytes(p.bytesRead())
+                            + (isDryRun(job) ? " read, none written" : " restored"));
         }
         Long first = p.firstByteMillis();
         line(

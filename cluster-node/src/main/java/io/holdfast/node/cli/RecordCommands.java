@@ -499,7 +499,8 @@ final class RecordCommands {
                     .stream()
                     .findFirst()
                     .map(c ->
-                            Recoverability.of(c, ZonedDateTime.now(ZoneId.systemDefault())).text());
+                            Recoverability.of(c, ZonedDateTime.now(ZoneId.systemDefault())).text()
+                                    + (c.trouble() == null ? "" : " " + c.trouble() + "."));
         }
 
         private boolean names(Resource other, String wanted) {

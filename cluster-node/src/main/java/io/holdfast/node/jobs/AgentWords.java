@@ -9,6 +9,7 @@ import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.node.api.JobView;
 import io.holdfast.standard.ClientResource;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +52,15 @@ public final class AgentWords {
                     new RemoteException.Unavailable(unheard(said), answer);
             case RemoteException.Unknown _ -> new RemoteException.Unknown(unheard(said), answer);
         };
+    }
+
+    /** Why no connection was made, if that is what a {@link #refusal} was about. */
+    static Optional<String> connectFailure(RemoteException refusal) {
+        return refusal.getCause() instanceof StatusRuntimeException answer
+                        && Errors.of(answer) instanceof RemoteException.Unavailable gone
+                        && !gone.fromServer()
+                ? Optional.of(line(gone.getMessage()))
+                : Optional.empty();
     }
 
     /** What a connection says, if it was not the agent after all. */

@@ -394,10 +394,8 @@ public final class JobRunner implements AutoCloseable {
                 Thread.sleep(RETRY_PAUSE);
             } catch (RemoteException e) {
                 long silent = System.nanoTime() - follower.silentSince;
-                boolean unreached =
-                        !follower.hasBegun
-                                && e instanceof RemoteException.Unavailable gone
-                                && !gone.fromServer();
+                Optional<String> notConnected = AgentWords.connectFailure(e);
+                boolean unreached = !follower.hasBegun && notConnected.isPresent();
                 if (silent
                         > (unreached && follower.failsFast
                                         ? NEW_AGENT_LOST_AFTER
@@ -410,7 +408,8 @@ public final class JobRunner implements AutoCloseable {
                                     + " s at "
                                     + JobPlanner.agentOf(RecordView.in(log.state()), record.get())
                                     + ": "
-                                    + RecordView.in(log.state()).readable("" + e.getMessage())
+                                    + RecordView.in(log.state())
+                                            .readable(notConnected.orElse("" + e.getMessage()))
                                     + ". Start the agent, then run the job again");
                     return;
                 }
