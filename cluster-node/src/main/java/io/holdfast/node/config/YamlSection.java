@@ -12,7 +12,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
@@ -148,10 +147,10 @@ public final class YamlSection {
     /** Reports list items that lack their dashes: YAML joins such lines into one value. */
     public void refuseJoinedLines(String key) {
         Node node = values.get(key);
-        List<Node> items =
-                node instanceof SequenceNode list
-                        ? list.getValue()
-                        : Stream.ofNullable(node).toList();
+        if (node == null) {
+            return;
+        }
+        List<Node> items = node instanceof SequenceNode list ? list.getValue() : List.of(node);
         for (Node item : items) {
             if (item instanceof ScalarNode scalar && isJoined(scalar)) {
                 problem(
