@@ -195,7 +195,9 @@ public final class JobJournal {
     synchronized void waitsForAgent(UUID job) {
         Heard heard = heard(job);
         heard.progress =
-                heard.progress.toBuilder().setPhase(JobView.Progress.WAITS + "its agent").build();
+                heard.progress.toBuilder()
+                        .setPhase(JobView.Progress.WAITS + "its agent, which does not answer")
+                        .build();
     }
 
     void error(UUID job, String message) {

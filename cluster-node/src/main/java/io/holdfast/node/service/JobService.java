@@ -16,6 +16,7 @@ import io.holdfast.node.record.Acknowledgements;
 import io.holdfast.node.record.ClusterLog;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
+import io.holdfast.node.view.ScheduledBackups;
 import io.holdfast.node.view.Views;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
@@ -30,6 +31,7 @@ import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
@@ -46,6 +48,9 @@ import org.slf4j.LoggerFactory;
 /** Backups and restores, as the leader of the active site opens, shows and ends them. Thread-safe. */
 final class JobService {
     private static final Logger LOG = LoggerFactory.getLogger(JobService.class);
+
+    /** Scripts add a client, start its agent in the background and back it up, so a job waits for an agent this new. */
+    private static final Duration AGENT_SETUP = Duration.ofMinutes(2);
 
     private final Supplier<RecordView> lookup;
     private final ClusterLog log;
@@ -145,7 +150,10 @@ final class JobService {
             throw refused;
         }
         open(opened);
-        if (!scheduled && lookup.state().backedMicros(client.id()).isEmpty()) {
+        boolean justAdded =
+                ScheduledBackups.addedMicros(client.id())
+                        > clock.instant().minus(AGENT_SETUP).toEpochMilli() * 1000;
+        if (!scheduled && !justAdded && lookup.state().backedMicros(client.id()).isEmpty()) {
             jobs.failFast(id);
         }
         return job(id);

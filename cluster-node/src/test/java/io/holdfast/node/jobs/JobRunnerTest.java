@@ -967,7 +967,11 @@ class JobRunnerTest {
         UUID job = job(log).id();
         eventually(
                 "it says why it waits",
-                () -> journal.view(job).progress().getPhase().equals("waits for its agent"));
+                () ->
+                        journal.view(job)
+                                .progress()
+                                .getPhase()
+                                .equals("waits for its agent, which does not answer"));
         leader.failFast(job);
         assertThat(ended(log).message())
                 .endsWith(
