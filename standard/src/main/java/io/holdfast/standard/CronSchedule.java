@@ -63,7 +63,7 @@ public final class CronSchedule {
      * @throws FormatException with the position; also when no day of any year can match
      */
     public static CronSchedule parse(String text) {
-        if (text.matches("(?i)[0-9]{1,2}:[0-9]{2}( ?[ap]m)?")) {
+        if (text.contains(":") && text.matches("(?i)[0-9]{1,2}:[0-9]{2}( ?[ap]m)?")) {
             LocalTime time = Times.timeOfDay(text);
             return parse(time.getMinute() + " " + time.getHour() + " * * *");
         }

@@ -21,10 +21,16 @@ public final class Durations {
     private static final Pattern ISO_CALENDAR = Pattern.compile("p(?:[0-9]+[ymwd]){1,4}");
     private static final Pattern BARE_M = Pattern.compile("(?i)[^ph]*[0-9] ?m(?![a-z]).*");
 
+    /** As resources store a duration. The scheduler reads these at every tick, so they skip the other patterns. */
+    private static final Pattern STORED = Pattern.compile("P[0-9]{1,5}D|PT[0-9]{1,6}[HMS]");
+
     private Durations() {}
 
     /** The duration, zero or positive; throws a {@link FormatException} for anything else. */
     public static Duration parse(String text) {
+        if (STORED.matcher(text).matches()) {
+            return Duration.parse(text);
+        }
         if (text.contains("M") || text.matches("(?i).*[0-9] ?y.*")) {
             refuseBareM(text);
         }
