@@ -793,6 +793,7 @@ abstract class CatalogContractTest {
                                 .setPieces(2)
                                 .setNewestId(piece(2).toString())
                                 .setNewestMicros(row(2).record().backupTimeMicros())
+                                .setTotalBytes(4096 + 8192)
                                 .setNewestBytes(8192)
                                 .build());
     }

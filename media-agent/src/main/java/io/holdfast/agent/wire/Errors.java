@@ -14,7 +14,6 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Letters;
 import java.security.cert.CertificateException;
-import java.util.Locale;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -293,7 +292,7 @@ public final class Errors {
                         "network is unreachable",
                         "connection timed out",
                         "unable to resolve host")
-                .filter(text.toLowerCase(Locale.ROOT)::contains)
+                .filter(Letters.lower(text)::contains)
                 .findFirst()
                 .orElse(text);
     }
