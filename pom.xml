@@ -56,7 +56,10 @@
     <jimfs.version>1.3.1</jimfs.version>
     <!-- The platform's 4.15.2 did not resolve. -->
     <security.version>4.15.1</security.version>
-    <nimbus.version>10.5</nimbus.version>
+    <nimbus.version>10.9.1</nimbus.version>
+    <nimbus-oauth.version>11.39</nimbus-oauth.version>
+    <pcollections.version>5.0.0</pcollections.version>
+    <bucket4j.version>8.21.0</bucket4j.version>
     <qrcodegen.version>1.8.0</qrcodegen.version>
     <picocli.version>4.7.7</picocli.version>
     <junit.version>5.14.4</junit.version>
@@ -149,6 +152,9 @@
       <dependency><groupId>io.micronaut.security</groupId><artifactId>micronaut-security</artifactId><version>${security.version}</version></dependency>
       <dependency><groupId>io.micronaut.security</groupId><artifactId>micronaut-security-jwt</artifactId><version>${security.version}</version></dependency>
       <dependency><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId><version>${nimbus.version}</version></dependency>
+      <dependency><groupId>com.nimbusds</groupId><artifactId>oauth2-oidc-sdk</artifactId><version>${nimbus-oauth.version}</version></dependency>
+      <dependency><groupId>org.pcollections</groupId><artifactId>pcollections</artifactId><version>${pcollections.version}</version></dependency>
+      <dependency><groupId>com.bucket4j</groupId><artifactId>bucket4j_jdk17-core</artifactId><version>${bucket4j.version}</version></dependency>
       <dependency><groupId>io.nayuki</groupId><artifactId>qrcodegen</artifactId><version>${qrcodegen.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
@@ -218,6 +224,10 @@
                   <arg>-J-XX:TieredStopAtLevel=1</arg>
                   <arg>-J-XX:+UseSerialGC</arg>
                   <arg>${compiler.lint}</arg>
+                  <!-- Shared fakes and contract tests are compiled from their sources. -->
+                  <arg>-sourcepath</arg>
+                  <arg>${project.basedir}/../chunk-store/src/test/java</arg>
+                  <arg>-implicit:class</arg>
                 </compilerArgs>
               </configuration>
             </execution>

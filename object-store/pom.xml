@@ -27,26 +27,6 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The tests extend contract tests of chunk-store, which are compiled from their sources. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-testCompile</id>
-            <configuration>
-              <compilerArgs combine.self="override">
-                <arg>-J-XX:TieredStopAtLevel=1</arg>
-                <arg>-J-XX:+UseSerialGC</arg>
-                <arg>${compiler.lint}</arg>
-                <arg>-sourcepath</arg>
-                <arg>${project.basedir}/../chunk-store/src/test/java</arg>
-                <arg>-implicit:class</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <!-- An S3 server for the tests and the drill. It runs as a process of its own, and is on no class path. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

@@ -27,6 +27,7 @@
     <dependency><groupId>org.bouncycastle</groupId><artifactId>bcutil-jdk18on</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-inprocess</artifactId><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.pcollections</groupId><artifactId>pcollections</artifactId></dependency>
   </dependencies>
   <build>
     <plugins>

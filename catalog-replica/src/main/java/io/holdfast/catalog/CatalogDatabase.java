@@ -52,9 +52,6 @@ public final class CatalogDatabase implements AutoCloseable {
     /** Most entries of a batch, rows of a page. */
     public static final int MAX_BATCH = 1000;
 
-    /** What a write passes through, in order: its lock is taken, its rows are there, they are durable. */
-    public static final List<String> STEPS = List.of("locked", "written", "committed");
-
     private static final int REBUILD_BATCH = 500;
     private static final int SWEEP_STEP = 20_000;
     private static final long NO_EPOCH = -1;
@@ -76,14 +73,9 @@ public final class CatalogDatabase implements AutoCloseable {
      *
      * @param settings further settings of an embedded database, each {@code &name=value}
      * @param step told the name of each step of a write, on the writer's thread
-     * @param applying told the same of an apply that has entries to apply, and of nothing else
      */
-    record Seams(String settings, Consumer<String> step, Consumer<String> applying) {
+    record Seams(String settings, Consumer<String> step) {
         static final Seams NONE = new Seams("", step -> {});
-
-        Seams(String settings, Consumer<String> step) {
-            this(settings, step, applying -> {});
-        }
     }
 
     private CatalogDatabase(
@@ -126,17 +118,6 @@ public final class CatalogDatabase implements AutoCloseable {
      */
     public static CatalogDatabase open(CatalogDatabaseConfig config) throws IOException {
         return open(config, Seams.NONE);
-    }
-
-    /**
-     * The same, for a server that shall die on the way.
-     *
-     * @param applying told the name of each of the {@link #STEPS} of every apply that has entries to
-     *     apply, on the thread that applies
-     */
-    public static CatalogDatabase open(CatalogDatabaseConfig config, Consumer<String> applying)
-            throws IOException {
-        return open(config, new Seams("", step -> {}, applying));
     }
 
     /** The same, with what a test of bad days puts in between. */
@@ -214,11 +195,7 @@ public final class CatalogDatabase implements AutoCloseable {
                     "Check the addresses in the Replication rows");
         }
         GatedBatch gated = gated(origin, batch, gate);
-        Consumer<String> step =
-                gated.entries().isEmpty() && gated.again().isEmpty()
-                        ? seams.step()
-                        : seams.step().andThen(seams.applying());
-        long cursor = write(epoch, step, tx -> tx.apply(origin, gated));
+        long cursor = write(epoch, tx -> tx.apply(origin, gated));
         if (gated.waiting() != null) {
             throw new CatalogException.Parked(
                     origin,
@@ -540,10 +517,6 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     private <T> T write(Epoch epoch, Work<T> work) throws CatalogException {
-        return write(epoch, seams.step(), work);
-    }
-
-    private <T> T write(Epoch epoch, Consumer<String> step, Work<T> work) throws CatalogException {
         CatalogWrite transaction = new CatalogWrite(tables, database);
         T result;
         try {
@@ -551,10 +524,10 @@ public final class CatalogDatabase implements AutoCloseable {
                     transactions.executeWrite(status -> {
                         try {
                             transaction.begin(epoch);
-                            step.accept("locked");
+                            seams.step().accept("locked");
                             T done = work.run(transaction);
                             transaction.end();
-                            step.accept("written");
+                            seams.step().accept("written");
                             return done;
                         } catch (CatalogException e) {
                             throw new Abort(e);
@@ -577,7 +550,7 @@ public final class CatalogDatabase implements AutoCloseable {
         } finally {
             counts.changed(transaction.clients());
         }
-        step.accept("committed");
+        seams.step().accept("committed");
         durableSeq.accumulateAndGet(transaction.lastSeq(), Math::max);
         return result;
     }

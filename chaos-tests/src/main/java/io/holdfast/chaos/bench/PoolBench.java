@@ -180,9 +180,7 @@ public final class PoolBench implements Callable<Integer> {
 
     private void start(String node) throws IOException {
         processes.start(
-                node,
-                programs.server(node, "-Dholdfast.fault.disk=" + rate * MB),
-                programs.cluster());
+                node, FaultAgent.server(programs, node, "disk=" + rate * MB), programs.cluster());
         members.add(node);
     }
 

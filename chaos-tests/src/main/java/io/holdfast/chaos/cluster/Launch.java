@@ -33,12 +33,6 @@ public final class Launch {
         return "holdfast server --config " + programs.serverConfig(node) + " &";
     }
 
-    /** Starts a server that dies when it has performed this effect of the site machine. */
-    public void mortalServer(String node, String effect) throws IOException {
-        processes.start(
-                node, programs.server(node, "-Dholdfast.fault.site=" + effect), programs.cluster());
-    }
-
     /**
      * Starts a media agent.
      *
@@ -63,5 +57,10 @@ public final class Launch {
     /** The folder of a node's chunk store. */
     public Path store(String node) {
         return programs.data(node).resolve("store");
+    }
+
+    /** The command lines that it starts. */
+    public Programs programs() {
+        return programs;
     }
 }

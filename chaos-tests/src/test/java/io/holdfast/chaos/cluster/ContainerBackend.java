@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.testcontainers.DockerClientFactory;
@@ -146,11 +145,14 @@ public final class ContainerBackend implements ClusterBackend {
         }
         boolean server = program.get(config - 1).equals("server");
         Path seen = server ? Path.of(program.get(config + 1)).getParent() : work;
-        // With AOTMode=on a JVM does not start unless the image's cache fits.
+        // With AOTMode=on a JVM does not start unless the image's cache fits. No cache fits a Java
+        // agent.
         String options =
                 program.stream()
-                        .filter(word -> word.startsWith("-Dholdfast.fault"))
-                        .collect(Collectors.joining(" ", "-XX:AOTMode=on ", ""));
+                        .filter(word -> word.startsWith("-javaagent:"))
+                        .findFirst()
+                        .map(agent -> "-XX:AOTMode=off " + agent)
+                        .orElse("-XX:AOTMode=on");
         Shipped container =
                 new Shipped(server ? "server" : "agent")
                         .withCommand(

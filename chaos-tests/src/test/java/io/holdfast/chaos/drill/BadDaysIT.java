@@ -2,8 +2,10 @@ package io.holdfast.chaos.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.chaos.bench.FaultAgent;
 import io.holdfast.chaos.cluster.Commands;
 import io.holdfast.chaos.cluster.Commands.CommandFailed;
+import io.holdfast.chaos.cluster.Programs;
 import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.chaos.workload.TreeChanges;
 import io.holdfast.node.api.JobView;
@@ -131,7 +133,9 @@ class BadDaysIT {
         String heir = active == Site.LOCAL ? "d1" : "l1";
         String fatal = ON_THE_WAY.get(random.nextInt(ON_THE_WAY.size()));
         cluster.processes.kill(List.of(heir));
-        cluster.launch.mortalServer(heir, fatal);
+        Programs programs = cluster.launch.programs();
+        cluster.processes.start(
+                heir, FaultAgent.server(programs, heir, "site=" + fatal), programs.cluster());
         cluster.awaitStatus(s -> s.replication().equals("SYNC"));
         TreeDigest tree = changed(cluster);
         UUID job = begin(cluster);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.catalog.CatalogFilter;
+import io.holdfast.chaos.bench.FaultAgent;
 import io.holdfast.chaos.cluster.ClusterBackend.Ending;
 import io.holdfast.chaos.cluster.Commands;
 import io.holdfast.chaos.cluster.Commands.Said;
@@ -396,10 +397,10 @@ class TwoNodesIT {
         scene.awaitStatus("nothing unprotected", s -> s.unprotectedPieces() == 0);
         scene.backend.kill(List.of("d1"));
         UUID piece = scene.backUp();
-        for (String step : CatalogDatabase.STEPS) {
+        for (String step : FaultAgent.CATALOG_STEPS) {
             int before = scene.backend.endings("d1").size();
             scene.backend.startInstead(
-                    "d1", scene.programs.server("d1", "-Dholdfast.fault.catalog=" + step));
+                    "d1", FaultAgent.server(scene.programs, "d1", "catalog=" + step));
             Ending ending =
                     scene.await(
                                     "d1 to die when the apply is " + step,
@@ -588,7 +589,7 @@ class TwoNodesIT {
         scene.backend.kill(List.of(victim));
         int before = scene.backend.endings(victim).size();
         scene.backend.startInstead(
-                victim, scene.programs.server(victim, "-Dholdfast.fault.site=" + step));
+                victim, FaultAgent.server(scene.programs, victim, "site=" + step));
         scene.awaitWell(to.equals("dr") ? "local" : "dr");
         try (Desk second = Desk.of(scene.backend);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {

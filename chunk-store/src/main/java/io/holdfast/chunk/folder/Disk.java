@@ -161,13 +161,11 @@ interface Disk {
         @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
             file.write(bytes, offset, length);
-            SlowDisk.OF_PROCESS.wrote(length);
         }
 
         /** What no name leads to is lost with the process, though its fsync succeeds. */
         @Override
         public void sync() throws IOException {
-            SlowDisk.OF_PROCESS.sync();
             file.getFD().sync();
             requireInPlace();
         }

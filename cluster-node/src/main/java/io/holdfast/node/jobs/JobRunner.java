@@ -36,6 +36,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,8 +91,8 @@ public final class JobRunner implements AutoCloseable {
     private volatile Preparation preparation = (_, _) -> {};
     private volatile boolean working;
 
-    /** How long an agent may answer with a higher epoch that no node tells of. A test sets less. */
-    volatile Duration overtakenAfter = AGENT_LOST_AFTER;
+    /** How long an agent may answer with a higher epoch that no node tells of. */
+    private final Supplier<Duration> overtakenAfter;
 
     /** What is done with a job's agent before it is given the order. */
     public interface Preparation {
@@ -146,10 +147,17 @@ public final class JobRunner implements AutoCloseable {
 
     /** @param alarms told of agents that report what is not so */
     public JobRunner(ClusterLog log, Peers peers, JobJournal journal, Alarms alarms) {
-        this(log, peers, journal, alarms, JobEnds.LOST_AFTER);
+        this(log, peers, journal, alarms, JobEnds.LOST_AFTER, () -> AGENT_LOST_AFTER);
     }
 
-    JobRunner(ClusterLog log, Peers peers, JobJournal journal, Alarms alarms, Duration lostAfter) {
+    JobRunner(
+            ClusterLog log,
+            Peers peers,
+            JobJournal journal,
+            Alarms alarms,
+            Duration lostAfter,
+            Supplier<Duration> overtakenAfter) {
+        this.overtakenAfter = overtakenAfter;
         this.log = log;
         this.peers = peers;
         this.journal = journal;
@@ -383,7 +391,7 @@ public final class JobRunner implements AutoCloseable {
                 return;
             } catch (Overtaken e) {
                 // Which epoch it is, only nodes say, and they are asked all the time.
-                if (System.nanoTime() - follower.silentSince > overtakenAfter.toNanos()) {
+                if (System.nanoTime() - follower.silentSince > overtakenAfter.get().toNanos()) {
                     refuseOvertaken(record.get(), e);
                     return;
                 }

@@ -45,7 +45,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,7 +88,6 @@ public final class SiteController implements AutoCloseable {
     private final AtomicLong majorityAt = new AtomicLong(System.nanoTime() - LONG_AGO);
     private final AtomicLong questions = new AtomicLong();
     private final AtomicBoolean takingBack = new AtomicBoolean();
-    private final Consumer<String> fault = FaultPoint.site();
     private final Tempo tempo = new Tempo(System::nanoTime);
     private volatile @Nullable Site preferred;
     private volatile SiteState state;
@@ -363,7 +361,6 @@ public final class SiteController implements AutoCloseable {
             for (SiteEffect effect : decision.effects()) {
                 try {
                     perform(effect);
-                    fault.accept(effect.getClass().getSimpleName());
                 } catch (IOException | StaleEpochException | RuntimeException e) {
                     LOG.error("Effect {} failed", effect, e);
                     problem = effect.getClass().getSimpleName() + ": " + e.getMessage();

@@ -6,7 +6,6 @@ import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.node.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeYaml;
-import io.holdfast.node.site.FaultPoint;
 import io.holdfast.standard.text.TextFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -27,7 +26,7 @@ public final class CatalogHome {
     public static CatalogDatabase open(NodeConfig node) throws IOException {
         CatalogDatabaseConfig database = database(node);
         try {
-            return CatalogDatabase.open(database, FaultPoint.catalog());
+            return CatalogDatabase.open(database);
         } catch (IOException cause) {
             throw node.catalog().flatMap(NodeConfig.Catalog::mariaDb).isPresent()
                     ? cause

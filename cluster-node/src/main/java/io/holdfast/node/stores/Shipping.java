@@ -214,7 +214,8 @@ public final class Shipping implements AutoCloseable {
                         epoch,
                         folder,
                         options,
-                        clock);
+                        clock,
+                        System::nanoTime);
         made.expect(() -> unprotected(log.state(), to.storage(), site.peer()));
         made.owes(() -> claims(log.state(), site.peer()));
         made.skip(this::hasExpiredThere);

@@ -88,7 +88,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -122,6 +121,7 @@ class JobRunnerTest {
     private RaftHost raft;
     private Peers peers;
     private Duration lostAfter = JobEnds.LOST_AFTER;
+    private volatile Duration overtakenAfter = Duration.ofMinutes(1);
 
     /** Empty events that an agent tells before each outcome. */
     private int chatter;
@@ -238,7 +238,8 @@ class JobRunnerTest {
                 new ClusterLog(raft, TestCluster.LOCAL_LINEAGE, guard::max, higher::add, alarms);
         peers = own(new Peers(node, guard::max, TestCluster::mbr, alarms, InstantSource.system()));
         journal = new JobJournal(temp.resolve("logs"));
-        JobRunner runner = own(new JobRunner(log, peers, journal, alarms, lostAfter));
+        JobRunner runner =
+                own(new JobRunner(log, peers, journal, alarms, lostAfter, () -> overtakenAfter));
         eventually("the record is here", () -> log.leads() && log.state().isSeeded());
         runner.preparesWith(preparation);
         runner.start();
@@ -757,7 +758,7 @@ class JobRunnerTest {
         eventually("it is asked again", () -> ordered.get() >= 3);
         assertThat(higher).isEmpty();
         assertThat(job(log).state()).isEqualTo(JobState.OPEN);
-        Objects.requireNonNull(leader).overtakenAfter = Duration.ZERO;
+        overtakenAfter = Duration.ZERO;
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
         assertAlarm("client crit", Alarms.FOREIGN_EPOCH);
     }
@@ -776,7 +777,7 @@ class JobRunnerTest {
         TlsMaterial crit = crit();
         ClusterLog log = backup(crit, order -> completed(store(crit, order)));
         pushes.await();
-        Objects.requireNonNull(leader).overtakenAfter = Duration.ZERO;
+        overtakenAfter = Duration.ZERO;
 
         assertThatThrownBy(() -> leader.cancel(job(log)))
                 .isInstanceOfSatisfying(

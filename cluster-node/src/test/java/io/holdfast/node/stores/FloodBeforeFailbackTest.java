@@ -178,7 +178,8 @@ class FloodBeforeFailbackTest {
                                 soon,
                                 soon,
                                 Duration.ofMinutes(5)),
-                        InstantSource.system());
+                        InstantSource.system(),
+                        System::nanoTime);
         open.add(shipper);
         shipper.expect(() -> Shipping.unprotected(cluster.state(), storage, site));
         shipper.owes(() -> Shipping.claims(cluster.state(), site));

@@ -89,9 +89,6 @@ public final class Shipper implements AutoCloseable {
     private volatile Predicate<ChunkId> skipped = _ -> false;
     private volatile BooleanSupplier revokedLately = () -> false;
 
-    /** The clock by which the log takes turns with other work. A test sets one that counts steps. */
-    volatile LongSupplier turns = System::nanoTime;
-
     private final Overtaker overtaker;
     private final PeerBudgets room;
     private final SlowCommits slow;
@@ -129,6 +126,7 @@ public final class Shipper implements AutoCloseable {
      * @param epoch this site's epoch, asked for every call
      * @param cursorFolder where the cursor is kept
      * @param clock for the time of the last contact
+     * @param nanoClock divides the time between the log and other work
      */
     public Shipper(
             ChunkStore local,
@@ -137,7 +135,8 @@ public final class Shipper implements AutoCloseable {
             Supplier<Epoch> epoch,
             Path cursorFolder,
             ShipOptions options,
-            InstantSource clock) {
+            InstantSource clock,
+            LongSupplier nanoClock) {
         this.local = local;
         this.peerName = peerName;
         this.epoch = epoch;
@@ -150,7 +149,7 @@ public final class Shipper implements AutoCloseable {
                         () -> expected.get(),
                         () -> claims.get(),
                         options.retryDamage(),
-                        () -> turns.getAsLong());
+                        nanoClock);
         this.room = new PeerBudgets(options.retryDamage(), System::nanoTime);
 
         this.slow =

@@ -288,7 +288,8 @@ class PoolRoomTest {
                         () -> TestPool.ONE,
                         Files.createDirectories(folder.resolve("cursor")),
                         ShipOptions.DEFAULT,
-                        InstantSource.system())) {
+                        InstantSource.system(),
+                        System::nanoTime)) {
             shipper.start();
             while (!shipper.status().lastError().contains("No space left")
                     && !b.store.holds(Frame.id(chunks.getLast()))) {

@@ -121,7 +121,8 @@ class PoolShippingTest implements ClientInterceptor {
                             () -> TestPool.ONE,
                             Files.createDirectories(folder.resolve("cursor")),
                             options,
-                            InstantSource.system())) {
+                            InstantSource.system(),
+                            System::nanoTime)) {
                 shipper.expect(() -> List.copyOf(thiefs));
                 shipper.start();
 

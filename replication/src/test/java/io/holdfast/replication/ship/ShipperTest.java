@@ -48,6 +48,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -140,6 +141,10 @@ class ShipperTest {
     }
 
     private Shipper shipper(ChunkStore from, Supplier<Epoch> now) {
+        return shipper(from, now, System::nanoTime);
+    }
+
+    private Shipper shipper(ChunkStore from, Supplier<Epoch> now, LongSupplier nanoClock) {
         Shipper shipper =
                 new Shipper(
                         from,
@@ -148,7 +153,8 @@ class ShipperTest {
                         now,
                         folder.resolve("cursors"),
                         options,
-                        InstantSource.system());
+                        InstantSource.system(),
+                        nanoClock);
         open.add(shipper);
         return shipper;
     }
@@ -583,9 +589,8 @@ class ShipperTest {
     /** One for which a millisecond passes whenever it looks at the clock: it takes the same turns on any machine. */
     private Shipper counting(ChunkId... expected) {
         options = options(Duration.ofMinutes(5));
-        Shipper shipper = shipper(local);
         AtomicLong nanos = new AtomicLong(System.nanoTime());
-        shipper.turns = () -> nanos.addAndGet(1_000_000);
+        Shipper shipper = shipper(local, epoch::get, () -> nanos.addAndGet(1_000_000));
         shipper.expect(() -> List.of(expected));
         return shipper;
     }
