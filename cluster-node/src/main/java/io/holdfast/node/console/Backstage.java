@@ -16,6 +16,7 @@ record Backstage(
         Place place,
         NodeApi node,
         Recent recent,
+        Clients clients,
         InstantSource clock,
         HtmlJteViewsRenderer<Map<String, Object>> views) {
 

@@ -44,6 +44,11 @@ public final class Visit extends Exchange {
         return backstage.place();
     }
 
+    /** The console's cache of parsed client resources. */
+    public Clients clients() {
+        return backstage.clients();
+    }
+
     @Override
     public Instant now() {
         return backstage.clock().instant();

@@ -58,7 +58,9 @@ public final class OwnerFeed implements FeedApi {
 
     /** @param of the very lists of resources that it was made of */
     private record Known(
-            List<List<VersionedResource>> of, Roster roster, Map<String, Followed> byClient) {}
+            List<? extends List<VersionedResource>> of,
+            Roster roster,
+            Map<String, Followed> byClient) {}
 
     /** @param seal that all nodes have */
     public OwnerFeed(
@@ -101,7 +103,7 @@ public final class OwnerFeed implements FeedApi {
 
     @SuppressWarnings("ReferenceEquality") // a list that has changed is another one
     private Known known(ClusterState state) {
-        List<List<VersionedResource>> of =
+        List<? extends List<VersionedResource>> of =
                 Stream.of(Resource.Type.CLIENT, Resource.Type.OWNER, Resource.Type.OWNER_NOTE)
                         .map(state::resources)
                         .toList();
@@ -112,7 +114,7 @@ public final class OwnerFeed implements FeedApi {
         }
         Map<String, Followed> byClient = new HashMap<>();
         for (VersionedResource one : state.resources(Resource.Type.OWNER)) {
-            OwnerResource owner = Owners.read(one.resource());
+            OwnerResource owner = Owners.read(one);
             int days = 366 * keepYears(state, owner);
             Owners.clientsOfOwner(state, owner.name())
                     .forEach(client ->

@@ -1,12 +1,12 @@
 package io.holdfast.node.jobs;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.Memo;
 import io.holdfast.agent.wire.Permits;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.init.RecordedKey;
 import io.holdfast.node.record.Owners;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DerivedValues;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
@@ -23,7 +23,8 @@ public final class OwnersCopies {
     private static final String COPY = "copy";
     private static final String PROGRAM = "program";
     private static final String TEST = "test";
-    private static final Memo<Resource, Map<UUID, List<ByteString>>> PERMITTED = new Memo<>();
+    private static final DerivedValues.Key<Map<UUID, List<ByteString>>> PERMITTED =
+            new DerivedValues.Key<>();
 
     private OwnersCopies() {}
 
@@ -91,8 +92,8 @@ public final class OwnersCopies {
     public static boolean lends(ClusterState state, Resource client) {
         return Owners.resourceOf(state, client)
                 .map(owner ->
-                        PERMITTED
-                                .of(owner, _ -> Permits.clients(Permits.of(owner)))
+                        owner.derived()
+                                .get(PERMITTED, () -> Permits.clients(Permits.of(owner.resource())))
                                 .get(client.id()))
                 .filter(keys -> keys.containsAll(Permits.encoded(RecordedKey.all(client))))
                 .isPresent();

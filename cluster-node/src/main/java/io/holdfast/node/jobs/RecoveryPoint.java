@@ -1,12 +1,13 @@
 package io.holdfast.node.jobs;
 
-import io.holdfast.agent.Memo;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
+import io.holdfast.replication.state.DerivedValues;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.StateList;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
@@ -85,16 +86,17 @@ public record RecoveryPoint(
         private record Question(String source, boolean atBothSites) {}
 
         /** For as long as a record has this very list of a client's jobs: the scheduler asks each second. */
-        private static final Memo<List<JobRecord>, History> READ = new Memo<>();
+        private static final DerivedValues.Key<History> READ = new DerivedValues.Key<>();
 
-        static History of(List<JobRecord> jobs, Question question, long nowMicros) {
+        static History of(StateList<JobRecord> jobs, Question question, long nowMicros) {
             if (jobs.isEmpty() || Moment.isToCome(jobs.getFirst().openedMicros(), nowMicros)) {
                 return new History(jobs, question, nowMicros);
             }
-            return READ.of(
-                    jobs,
-                    known -> known.question.equals(question),
-                    _ -> new History(jobs, question, nowMicros));
+            return jobs.derived()
+                    .get(
+                            READ,
+                            known -> known.question.equals(question),
+                            () -> new History(jobs, question, nowMicros));
         }
 
         private History(List<JobRecord> jobs, Question question, long nowMicros) {

@@ -1,15 +1,14 @@
 package io.holdfast.node.jobs;
 
-import io.holdfast.agent.Memo;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.record.RecordView.Client;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DerivedValues;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobTotals;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -28,7 +27,7 @@ public record RecoveryTime(Duration target, Optional<Measured> measured) {
     private static final int LEAST_PART = 10;
 
     /** What the jobs of a record tell, for as long as a record has this very list of them. */
-    private static final Memo<List<JobRecord>, Map<UUID, Measured>> TOLD = new Memo<>();
+    private static final DerivedValues.Key<Map<UUID, Measured>> TOLD = new DerivedValues.Key<>();
 
     /**
      * What a restore tells.
@@ -60,7 +59,7 @@ public record RecoveryTime(Duration target, Optional<Measured> measured) {
     public static Map<UUID, Measured> measurements(RecordView lookup) {
         return lookup.state().restores().isEmpty()
                 ? Map.of()
-                : TOLD.of(lookup.state().jobs(), _ -> measure(lookup.state()));
+                : lookup.state().jobs().derived().get(TOLD, () -> measure(lookup.state()));
     }
 
     private static Map<UUID, Measured> measure(ClusterState state) {

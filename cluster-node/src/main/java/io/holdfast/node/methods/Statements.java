@@ -1,9 +1,10 @@
 package io.holdfast.node.methods;
 
-import io.holdfast.agent.Memo;
 import io.holdfast.agent.push.Attested;
 import io.holdfast.agent.push.Rollout;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DerivedValues;
+import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
 import java.util.List;
@@ -18,13 +19,13 @@ import java.util.stream.Stream;
  * @param digest as an agent has it that knows just these
  */
 record Statements(List<Attested> all, Map<String, Rollout> rollouts, String digest) {
-    private static final Memo<Resource, Attested> READ = new Memo<>();
+    private static final DerivedValues.Key<Attested> READ = new DerivedValues.Key<>();
 
     static Statements in(ClusterState state) {
         List<Attested> all =
                 Stream.of(Resource.Type.VENDOR, Resource.Type.METHOD)
                         .flatMap(type -> state.resources(type).stream())
-                        .flatMap(stored -> read(stored.resource()).stream())
+                        .flatMap(stored -> read(stored).stream())
                         .toList();
         Map<String, Rollout> rollouts = new TreeMap<>();
         for (Attested one : all) {
@@ -36,9 +37,9 @@ record Statements(List<Attested> all, Map<String, Rollout> rollouts, String dige
     }
 
     /** One that a later release has written must not stop the jobs. */
-    private static Optional<Attested> read(Resource resource) {
+    private static Optional<Attested> read(VersionedResource stored) {
         try {
-            return Optional.of(READ.of(resource, Attested::of));
+            return Optional.of(stored.derived().get(READ, () -> Attested.of(stored.resource())));
         } catch (FormatException e) {
             return Optional.empty();
         }

@@ -1,10 +1,10 @@
 package io.holdfast.node.record;
 
 import com.google.common.hash.Hashing;
-import io.holdfast.agent.Memo;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.init.Account;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DerivedValues;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Identifier;
@@ -22,49 +22,52 @@ import java.util.stream.Collectors;
 /** Whose a client is, as the record says, and which jobs its owners have asked for. Pure. */
 public final class Owners {
     /** Each is worked out once, for as long as a record has that very resource, or list of them. */
-    private static final Memo<Resource, OwnerResource> READ = new Memo<>();
+    private static final DerivedValues.Key<OwnerResource> READ = new DerivedValues.Key<>();
 
-    private static final Memo<Resource, Boolean> ABLE = new Memo<>();
-    private static final Memo<List<VersionedResource>, Map<String, List<String>>> BY_PERSON =
-            new Memo<>();
-    private static final Memo<List<VersionedResource>, Map<String, List<UUID>>> BY_OWNER =
-            new Memo<>();
+    private static final DerivedValues.Key<Boolean> ABLE = new DerivedValues.Key<>();
+    private static final DerivedValues.Key<Map<String, List<String>>> BY_PERSON =
+            new DerivedValues.Key<>();
+    private static final DerivedValues.Key<Map<String, List<UUID>>> BY_OWNER =
+            new DerivedValues.Key<>();
 
     private Owners() {}
 
     /** The typed view of an owner's resource. */
-    public static OwnerResource read(Resource owner) {
-        return READ.of(owner, OwnerResource::of);
+    public static OwnerResource read(VersionedResource owner) {
+        return owner.derived().get(READ, () -> OwnerResource.of(owner.resource()));
     }
 
     /** The resource of the owner that a client names. */
-    public static Optional<Resource> resourceOf(ClusterState state, Resource client) {
-        return state.resource(Resource.Type.OWNER, client.info().getOrDefault("owner", ""))
-                .map(VersionedResource::resource);
+    public static Optional<VersionedResource> resourceOf(ClusterState state, Resource client) {
+        return state.resource(Resource.Type.OWNER, client.info().getOrDefault("owner", ""));
     }
 
     /** The names of the owners that each person acts for. */
     public static Map<String, List<String>> byPerson(ClusterState state) {
-        return BY_PERSON.of(
-                state.resources(Resource.Type.OWNER),
-                owners -> {
-                    Map<String, List<String>> all = new HashMap<>();
-                    for (VersionedResource one : owners) {
-                        OwnerResource owner = read(one.resource());
-                        owner.people()
-                                .forEach(person ->
-                                        all.computeIfAbsent(person, _ -> new ArrayList<>())
-                                                .add(owner.name()));
-                    }
-                    return all;
-                });
+        var owners = state.resources(Resource.Type.OWNER);
+        return owners.derived()
+                .get(
+                        BY_PERSON,
+                        () -> {
+                            Map<String, List<String>> all = new HashMap<>();
+                            for (VersionedResource one : owners) {
+                                OwnerResource owner = read(one);
+                                owner.people()
+                                        .forEach(person ->
+                                                all.computeIfAbsent(person, _ -> new ArrayList<>())
+                                                        .add(owner.name()));
+                            }
+                            return all;
+                        });
     }
 
     /** The clients that name an owner. */
     public static List<UUID> clientsOfOwner(ClusterState state, String owner) {
-        return BY_OWNER.of(
-                        state.resources(Resource.Type.CLIENT),
-                        clients ->
+        var clients = state.resources(Resource.Type.CLIENT);
+        return clients.derived()
+                .get(
+                        BY_OWNER,
+                        () ->
                                 clients.stream()
                                         .map(VersionedResource::resource)
                                         .collect(
@@ -97,8 +100,9 @@ public final class Owners {
     /** The account of a person, if it is that of a data owner. */
     public static Optional<Resource> account(ClusterState state, String person) {
         return state.resource(Resource.Type.ACCOUNT, person)
-                .map(VersionedResource::resource)
-                .filter(account -> ABLE.of(account, _ -> Account.of(account).isOwner()));
+                .filter(account ->
+                        account.derived().get(ABLE, () -> Account.of(account.resource()).isOwner()))
+                .map(VersionedResource::resource);
     }
 
     /** Those of an owner's people who are users of the portal. */

@@ -1,10 +1,9 @@
 package io.holdfast.node.record;
 
-import io.holdfast.agent.Memo;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.replication.state.DerivedValues;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.NodeAddress;
@@ -21,15 +20,15 @@ import java.util.Optional;
 /** Questions to the record about pools of storages. Pure. */
 public final class Pools {
     /** Each list of them is read once, for as long as a record has it. */
-    private static final Memo<List<VersionedResource>, List<PoolResource>> READ = new Memo<>();
+    private static final DerivedValues.Key<List<PoolResource>> READ = new DerivedValues.Key<>();
 
     private Pools() {}
 
     /** Those of both sites. */
     public static List<PoolResource> of(ClusterState state) {
-        return READ.of(
-                state.resources(Resource.Type.POOL),
-                all -> all.stream().map(one -> PoolResource.of(one.resource())).toList());
+        var all = state.resources(Resource.Type.POOL);
+        return all.derived()
+                .get(READ, () -> all.stream().map(one -> PoolResource.of(one.resource())).toList());
     }
 
     /** The pool that serves in the name of an address at its site. */

@@ -1,6 +1,5 @@
 package io.holdfast.node.record;
 
-import io.holdfast.agent.Memo;
 import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.modeswitch.Placement;
 import io.holdfast.modeswitch.Resolution;
@@ -8,6 +7,7 @@ import io.holdfast.modeswitch.Resolver;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DerivedValues;
 import io.holdfast.replication.state.StorageMove;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.CatalogResource;
@@ -47,7 +47,7 @@ public final class RecordView {
             Pattern.compile("holdfast://[0-9a-f-]{36}/[a-z]+/[^\\s:,]+|agent ([0-9a-f-]{36})");
 
     /** For as long as a record has this very list of them. */
-    private static final Memo<List<VersionedResource>, List<Client>> LISTED = new Memo<>();
+    private static final DerivedValues.Key<List<Client>> LISTED = new DerivedValues.Key<>();
 
     private final ClusterState state;
     private final Placement placement;
@@ -191,9 +191,8 @@ public final class RecordView {
         if (only != null) {
             return only.stream().flatMap(id -> client(id).stream()).toList();
         }
-        return LISTED.of(
-                state.resources(Resource.Type.CLIENT),
-                all -> all.stream().map(RecordView::read).toList());
+        var all = state.resources(Resource.Type.CLIENT);
+        return all.derived().get(LISTED, () -> all.stream().map(RecordView::read).toList());
     }
 
     private static Client read(VersionedResource client) {

@@ -1,6 +1,5 @@
 package io.holdfast.node.service;
 
-import io.holdfast.agent.Memo;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.record.OwnerNotes;
 import io.holdfast.node.record.Owners;
@@ -8,6 +7,7 @@ import io.holdfast.node.record.RecordView;
 import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.node.view.OwnerNeeds.Matter;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DerivedValues;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Resource;
 import java.time.Duration;
@@ -35,25 +35,29 @@ public final class OwnerFacts {
                     Resource.Type.PORTAL);
 
     /** By the list of clients that they were made of. */
-    private static final Memo<List<VersionedResource>, Found> FOUND = new Memo<>();
+    private static final DerivedValues.Key<Found> FOUND = new DerivedValues.Key<>();
 
     /** @param of the very lists of the other types */
-    private record Found(List<List<VersionedResource>> of, Instant at, List<Fact> facts) {}
+    private record Found(
+            List<? extends List<VersionedResource>> of, Instant at, List<Fact> facts) {}
 
     private OwnerFacts() {}
 
     /** For status and alerts. */
     @SuppressWarnings("ReferenceEquality") // a list that has changed is another one
     public static Stream<Fact> of(ClusterState state, Instant now) {
-        List<List<VersionedResource>> lists = MADE_OF.stream().map(state::resources).toList();
-        return FOUND
-                .of(
-                        state.resources(Resource.Type.CLIENT),
+        List<? extends List<VersionedResource>> lists =
+                MADE_OF.stream().map(state::resources).toList();
+        return state
+                .resources(Resource.Type.CLIENT)
+                .derived()
+                .get(
+                        FOUND,
                         before ->
                                 Duration.between(before.at(), now).abs().compareTo(KEPT) < 0
                                         && IntStream.range(0, lists.size())
                                                 .allMatch(i -> lists.get(i) == before.of().get(i)),
-                        _ -> new Found(lists, now, find(state, now)))
+                        () -> new Found(lists, now, find(state, now)))
                 .facts()
                 .stream();
     }
@@ -110,7 +114,7 @@ public final class OwnerFacts {
 
     private static Stream<Fact> orphaned(ClusterState state) {
         return state.resources(Resource.Type.OWNER).stream()
-                .map(owner -> Owners.read(owner.resource()))
+                .map(owner -> Owners.read(owner))
                 .filter(owner ->
                         Owners.people(state, owner).isEmpty()
                                 && inUse(state, Owners.clientsOfOwner(state, owner.name()).stream())

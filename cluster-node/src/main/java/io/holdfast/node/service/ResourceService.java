@@ -1,6 +1,5 @@
 package io.holdfast.node.service;
 
-import io.holdfast.agent.Memo;
 import io.holdfast.agent.files.FileScanner;
 import io.holdfast.agent.push.Attested;
 import io.holdfast.agent.wire.DomainMoves;
@@ -20,6 +19,7 @@ import io.holdfast.node.recordfile.Kind;
 import io.holdfast.node.view.ScheduledBackups;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.Command;
+import io.holdfast.replication.state.DerivedValues;
 import io.holdfast.replication.state.Reply;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.CatalogResource;
@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 /** The resource DB, as the leader writes it. Nothing unreadable is ever stored. Thread-safe. */
 final class ResourceService {
     /** For as long as a record has this very list of the resources of a type. */
-    private static final Memo<List<VersionedResource>, List<ResourceView>> VIEWS = new Memo<>();
+    private static final DerivedValues.Key<List<ResourceView>> VIEWS = new DerivedValues.Key<>();
 
     /** What a change of retention ends within that time is told. */
     private static final Duration AHEAD = Duration.ofDays(7);
@@ -69,9 +69,11 @@ final class ResourceService {
     List<ResourceView> resources(@Nullable String type) {
         ClusterState state = log.state();
         try {
-            return type == null
-                    ? views(state.resources())
-                    : VIEWS.of(state.resources(ResourceView.typeOf(type)), ResourceService::views);
+            if (type == null) {
+                return views(state.resources());
+            }
+            var ofType = state.resources(ResourceView.typeOf(type));
+            return ofType.derived().get(VIEWS, () -> views(ofType));
         } catch (FormatException e) {
             throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
         }

@@ -85,7 +85,7 @@ final class Weakening {
             return lines;
         }
         for (VersionedResource one : state.resources(Resource.Type.OWNER)) {
-            OwnerResource owner = Owners.read(one.resource());
+            OwnerResource owner = Owners.read(one);
             owner.people().stream()
                     .filter(person -> Owners.account(state, person).isEmpty())
                     .forEach(person ->

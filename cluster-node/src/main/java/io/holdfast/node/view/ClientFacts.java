@@ -1,10 +1,9 @@
 package io.holdfast.node.view;
 
-import io.holdfast.agent.Memo;
 import io.holdfast.node.api.Glance;
 import io.holdfast.node.record.RecordView;
 import io.holdfast.node.view.Needs.Fact;
-import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DerivedValues;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -15,7 +14,7 @@ import java.util.List;
  */
 public final class ClientFacts {
     private static final Duration KEPT = Duration.ofSeconds(30);
-    private static final Memo<ClusterState, Found> FOUND = new Memo<>();
+    private static final DerivedValues.Key<Found> FOUND = new DerivedValues.Key<>();
 
     private record Found(Instant at, List<Fact> facts) {}
 
@@ -26,13 +25,15 @@ public final class ClientFacts {
         if (lookup.isNarrowed()) {
             return ScheduledBackups.facts(lookup, now);
         }
-        return FOUND.of(
-                        lookup.state(),
+        return lookup.state()
+                .derived()
+                .get(
+                        FOUND,
                         found ->
                                 Glance.isCurrent()
                                         && Duration.between(found.at(), now).abs().compareTo(KEPT)
                                                 < 0,
-                        _ -> new Found(now, List.copyOf(ScheduledBackups.facts(lookup, now))))
+                        () -> new Found(now, List.copyOf(ScheduledBackups.facts(lookup, now))))
                 .facts();
     }
 }

@@ -1,6 +1,5 @@
 package io.holdfast.replication.state;
 
-import io.holdfast.agent.Memo;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Resource;
@@ -31,7 +30,7 @@ public final class Awaited {
     private static final String AGENT = "agent/";
     private static final int MOST_NAMED = 5;
 
-    private static final Memo<List<VersionedResource>, Map<UUID, Long>> UNTIL = new Memo<>();
+    private static final DerivedValues.Key<Map<UUID, Long>> UNTIL = new DerivedValues.Key<>();
 
     private final ClusterState state;
 
@@ -41,7 +40,8 @@ public final class Awaited {
     /** Cheap: the revocations are read again only when they have changed. */
     public Awaited(ClusterState state) {
         this.state = state;
-        this.until = UNTIL.of(state.resources(Resource.Type.REVOCATION), Awaited::until);
+        var revocations = state.resources(Resource.Type.REVOCATION);
+        this.until = revocations.derived().get(UNTIL, () -> until(revocations));
     }
 
     private static Map<UUID, Long> until(List<VersionedResource> revocations) {

@@ -1,7 +1,6 @@
 package io.holdfast.replication.state;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.Memo;
 import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.modeswitch.Profile;
 import io.holdfast.modeswitch.ResolveTable;
@@ -75,9 +74,11 @@ public final class ClusterState {
     private static final ClusterState EMPTY = new ClusterState(new Sections());
 
     /** Lists ask for each row, and the answer lies behind all pieces that have waited for a lost site. */
-    private static final Memo<ClusterState, Optional<JobRecord>> KEPT_FROM = new Memo<>();
+    private static final DerivedValues.Key<Optional<JobRecord>> KEPT_FROM =
+            new DerivedValues.Key<>();
 
     private final Sections s;
+    private final DerivedValues derived = new DerivedValues();
     private volatile @Nullable ByteString hash;
 
     ClusterState(Sections sections) {
@@ -87,6 +88,11 @@ public final class ClusterState {
     /** The state of a new lineage: no epoch, nothing in it. */
     public static ClusterState empty() {
         return EMPTY;
+    }
+
+    /** The cache of values computed from this whole state. */
+    public DerivedValues derived() {
+        return derived;
     }
 
     // ------------------------------------------------------------------ what it holds
@@ -117,7 +123,7 @@ public final class ClusterState {
     }
 
     /** All resources of a type, by name: the very same list for as long as none of them changes. */
-    public List<VersionedResource> resources(Resource.Type type) {
+    public StateList<VersionedResource> resources(Resource.Type type) {
         return s.resources.ofType(type);
     }
 
@@ -150,13 +156,13 @@ public final class ClusterState {
     }
 
     /** All jobs, oldest id first. */
-    public List<JobRecord> jobs() {
+    public StateList<JobRecord> jobs() {
         return s.jobs.byId.list();
     }
 
     /** The jobs of one client, the one that began last first. Looks at no others. */
-    public List<JobRecord> jobsOf(UUID client) {
-        return s.jobs.byClient.get(client).orElse(List.of());
+    public StateList<JobRecord> jobsOf(UUID client) {
+        return s.jobs.ofClient(client);
     }
 
     /** The restores, oldest id first. */
@@ -188,9 +194,7 @@ public final class ClusterState {
 
     /** The job from which on, by id, the record has all; empty while it has forgotten none. */
     public Optional<JobRecord> keepsJobsFrom() {
-        return s.jobs.dropped > 0
-                ? KEPT_FROM.of(this, _ -> s.jobs.nextToForget())
-                : Optional.empty();
+        return s.jobs.dropped > 0 ? derived.get(KEPT_FROM, s.jobs::nextToForget) : Optional.empty();
     }
 
     /** The jobs that are open. */

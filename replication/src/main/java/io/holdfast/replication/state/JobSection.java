@@ -2,6 +2,7 @@ package io.holdfast.replication.state;
 
 import static io.holdfast.replication.state.Codec.uuid;
 
+import com.google.common.collect.Maps;
 import io.holdfast.replication.proto.cluster.v1.State;
 import io.holdfast.replication.state.Reply.Code;
 import io.holdfast.replication.state.Reply.Done;
@@ -31,7 +32,7 @@ final class JobSection extends Section {
     PersistentMap<UUID, JobRecord> byId = PersistentMap.empty();
 
     /** The same jobs by client, the newest first. */
-    PersistentMap<UUID, List<JobRecord>> byClient = PersistentMap.empty();
+    PersistentMap<UUID, StateList<JobRecord>> byClient = PersistentMap.empty();
 
     /** How many are kept no more. */
     long dropped;
@@ -82,9 +83,13 @@ final class JobSection extends Section {
         byId.get(job.id()).ifPresent(this::unlist);
         byId = byId.with(job.id(), job);
         sort(some -> some.with(job));
-        List<JobRecord> own = new ArrayList<>(byClient.get(job.client()).orElse(List.of()));
+        List<JobRecord> own = new ArrayList<>(ofClient(job.client()));
         own.add(-1 - Collections.binarySearch(own, job, NEWEST_FIRST), job);
-        byClient = byClient.with(job.client(), Collections.unmodifiableList(own));
+        byClient = byClient.with(job.client(), new StateList<>(own));
+    }
+
+    StateList<JobRecord> ofClient(UUID client) {
+        return byClient.get(client).orElseGet(() -> new StateList<>(List.of()));
     }
 
     private void sort(UnaryOperator<Some> change) {
@@ -100,7 +105,7 @@ final class JobSection extends Section {
         byClient =
                 own.isEmpty()
                         ? byClient.without(job.client())
-                        : byClient.with(job.client(), Collections.unmodifiableList(own));
+                        : byClient.with(job.client(), new StateList<>(own));
     }
 
     /** Begins with the jobs that were read from bytes. */
@@ -111,7 +116,7 @@ final class JobSection extends Section {
         jobs.values()
                 .forEach(job -> own.computeIfAbsent(job.client(), _ -> new ArrayList<>()).add(job));
         own.replaceAll((_, some) -> some.stream().sorted(NEWEST_FIRST).toList());
-        byClient = PersistentMap.copyOf(own);
+        byClient = PersistentMap.copyOf(Maps.transformValues(own, StateList::new));
     }
 
     /** The job that is forgotten next, when there are too many. It may be a few jobs off. */

@@ -38,7 +38,7 @@ final class ResourceSection extends Section {
     private Addresses addresses = new Addresses();
 
     /** The resources of each type that was asked for. States share it while no resource changes. */
-    private Map<Resource.Type, List<VersionedResource>> lists = new ConcurrentHashMap<>();
+    private Map<Resource.Type, StateList<VersionedResource>> lists = new ConcurrentHashMap<>();
 
     /** The resolver's table of all states that have the same addresses. */
     private static final class Addresses {
@@ -93,8 +93,8 @@ final class ResourceSection extends Section {
     }
 
     /** By name. Made when they are first asked for, and kept while no resource of that type changes. */
-    List<VersionedResource> ofType(Resource.Type type) {
-        return lists.computeIfAbsent(type, _ -> find(type, ""));
+    StateList<VersionedResource> ofType(Resource.Type type) {
+        return lists.computeIfAbsent(type, _ -> new StateList<>(find(type, "")));
     }
 
     /** Those of a type whose names begin so, by name. */

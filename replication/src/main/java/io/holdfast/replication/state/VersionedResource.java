@@ -1,8 +1,9 @@
 package io.holdfast.replication.state;
 
-import io.holdfast.agent.Memo;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A resource and how often it was written.
@@ -11,17 +12,36 @@ import io.holdfast.standard.Resource;
  * @param version 1 for the first write, then one more with each
  * @param ruledMicros when it was last changed what it says of how long data stays: leader's time, epoch
  *     microseconds; 0 while it is as it was made
+ * @param derived the cache of values computed from this version; ignored by {@code equals}
  */
-public record VersionedResource(Resource resource, long version, long ruledMicros) {
+public record VersionedResource(
+        Resource resource, long version, long ruledMicros, DerivedValues derived) {
+    VersionedResource(Resource resource, long version, long ruledMicros) {
+        this(resource, version, ruledMicros, new DerivedValues());
+    }
+
     /** As it was made. */
     public VersionedResource(Resource resource, long version) {
         this(resource, version, 0);
     }
 
-    private static final Memo<Resource, ClientResource> CLIENTS = new Memo<>();
+    private static final DerivedValues.Key<ClientResource> CLIENTS = new DerivedValues.Key<>();
 
     /** What a client's resource says. Each version is read once: its addresses and rules take long to check. */
     public ClientResource asClient() {
-        return CLIENTS.of(resource, ClientResource::of);
+        return derived.get(CLIENTS, () -> ClientResource.of(resource));
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof VersionedResource that
+                && resource.equals(that.resource)
+                && version == that.version
+                && ruledMicros == that.ruledMicros;
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(resource, version, ruledMicros);
     }
 }

@@ -25,12 +25,14 @@ public record ClientsPage(
         Query query,
         HistoryView history,
         Map<String, ResourceView> resources,
+        Clients parsed,
         boolean hasTwoSites) {
     static ClientsPage of(Visit visit) {
         return new ClientsPage(
                 Query.of(visit, "/clients", "q", "show", "skip"),
                 visit.kept("history", api -> api.history(HistoryApi.Period.MONTH)).value(),
                 resources(visit.api()),
+                visit.clients(),
                 !visit.status().replication().equals("NONE"));
     }
 
@@ -109,7 +111,7 @@ public record ClientsPage(
 
     /** How one of the rows is set up. */
     public ClientResource resource(Client client) {
-        return Clients.read(Objects.requireNonNull(resources.get(client.name())));
+        return parsed.read(Objects.requireNonNull(resources.get(client.name())));
     }
 
     /** What the loss of site local would mean for it. */

@@ -81,10 +81,10 @@ public record ReplicationTable(
 
     private record Use(String user, Identifier identifier, List<String> clients) {}
 
-    static ReplicationTable of(Function<String, List<ResourceView>> views) {
+    static ReplicationTable of(Function<String, List<ResourceView>> views, Clients parsed) {
         Function<String, Stream<Resource>> all =
                 type -> views.apply(type).stream().map(ResourceView::toResource);
-        List<ClientResource> read = views.apply("client").stream().map(Clients::read).toList();
+        List<ClientResource> read = views.apply("client").stream().map(parsed::read).toList();
         ResolveTable table =
                 ResolveTable.of(
                         all.apply("replication").map(ReplicationResource::of).toList(), read);

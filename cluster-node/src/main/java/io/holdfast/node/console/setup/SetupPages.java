@@ -61,7 +61,7 @@ class SetupPages {
                 visit.recent(
                                 "replication table",
                                 Duration.ofSeconds(5),
-                                api -> ReplicationTable.of(api::resources))
+                                api -> ReplicationTable.of(api::resources, visit.clients()))
                         .value());
     }
 }

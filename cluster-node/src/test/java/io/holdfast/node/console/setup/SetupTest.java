@@ -10,6 +10,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.console.Clients;
 import io.holdfast.node.init.RecordedKey;
 import io.holdfast.node.recordfile.Kind;
 import io.holdfast.standard.Resource;
@@ -177,14 +178,14 @@ class SetupTest {
 
     @Test
     void theTableKnowsWhoUsesARowAndWhatHasNone() {
-        ReplicationTable lacking = ReplicationTable.of(this::ofType);
+        ReplicationTable lacking = ReplicationTable.of(this::ofType, new Clients());
         assertThat(lacking.title()).isEqualTo("Nothing at DR stands for 10.0.0.2");
         assertThat(lacking.rows().getFirst().users()).containsExactly("device disk");
         assertThat(lacking.attempt("").says()).startsWith("Refused").contains("10.0.0.2");
 
         add(Kind.REPLICATION, "10.0.0.2", Map.of("remote", "10.5.0.1"));
         add(Kind.REPLICATION, "10.0.0.3", Map.of("remote", "10.5.0.3"));
-        ReplicationTable whole = ReplicationTable.of(this::ofType);
+        ReplicationTable whole = ReplicationTable.of(this::ofType, new Clients());
         assertThat(whole.gaps()).isEmpty();
         assertThat(whole.rows()).extracting(ReplicationTable.Row::clients).containsExactly(1, 1, 0);
         assertThat(whole.attempt("").parts())
