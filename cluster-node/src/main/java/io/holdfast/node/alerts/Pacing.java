@@ -1,7 +1,8 @@
 package io.holdfast.node.alerts;
 
+import io.github.bucket4j.Bucket;
+import io.holdfast.agent.TokenBuckets;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,8 @@ final class Pacing {
     private final Map<String, Duration> restless = new HashMap<>();
 
     private @Nullable Duration waitsSince;
-    private Duration spentUntil = Duration.ZERO;
+    private long nowNanos;
+    private final Bucket messages = TokenBuckets.full(BURST, EVERY, () -> nowNanos);
     private Duration retryAt = Duration.ZERO;
     private int failures;
 
@@ -45,20 +47,21 @@ final class Pacing {
 
     /** There is something to tell: whether now. */
     boolean isDue(Duration gather, boolean urgent, Duration now) {
+        nowNanos = now.toNanos();
         if (waitsSince == null) {
             waitsSince = now;
         }
         return now.minus(waitsSince).compareTo(gather) >= 0
                 && now.compareTo(retryAt) >= 0
-                && (urgent || spentUntil.minus(now).compareTo(EVERY.multipliedBy(BURST - 1)) <= 0);
+                && (urgent || messages.getAvailableTokens() > 0);
     }
 
     void sent(Letter letter, Duration now) {
         // The cluster's own troubles are told each time: they are no thief's, and the second may be
         // the real one.
         letter.over().stream().filter(n -> !n.isUrgent()).forEach(n -> restless.put(n.key(), now));
-        Duration spent = Collections.max(List.of(spentUntil, now)).plus(EVERY);
-        spentUntil = Collections.min(List.of(spent, now.plus(EVERY.multipliedBy(BURST))));
+        nowNanos = now.toNanos();
+        messages.tryConsumeAsMuchAsPossible(1);
         waitsSince = null;
         mended();
     }

@@ -1,8 +1,11 @@
 package io.holdfast.agent.piece;
 
+import io.github.bucket4j.Bucket;
+import io.holdfast.agent.TokenBuckets;
 import io.holdfast.agent.storage.FrameSink;
 import io.holdfast.chunk.ChunkId;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
@@ -18,12 +21,15 @@ public final class Pace {
     private static final long SLEEP_MILLIS = 100;
 
     private final LongSupplier nanoClock;
-    private long free;
+
+    /** A token is a nanosecond of sending, since each call has its own rate. */
+    private final Bucket time;
 
     /** A pace that has sent nothing yet. */
     public Pace(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
-        this.free = nanoClock.getAsLong();
+        this.time = TokenBuckets.full(BURST_NANOS, Duration.ofNanos(1), nanoClock);
+        time.tryConsumeAsMuchAsPossible();
     }
 
     /**
@@ -32,14 +38,9 @@ public final class Pace {
      * @param bytesPerSecond positive
      * @return nanoseconds to wait before it is sent
      */
-    public synchronized long take(long bytes, long bytesPerSecond) {
-        long now = nanoClock.getAsLong();
-        if (free - now < -BURST_NANOS) {
-            free = now - BURST_NANOS;
-        }
-        long wait = Math.max(0, free - now);
-        free += (long) (bytes * 1e9 / bytesPerSecond);
-        return wait;
+    public long take(long bytes, long bytesPerSecond) {
+        long nanos = Math.max(1, (long) (bytes * 1e9 / bytesPerSecond));
+        return Math.max(0, time.consumeIgnoringRateLimits(nanos) - nanos);
     }
 
     /** The same storage, to which no more than that is sent. */

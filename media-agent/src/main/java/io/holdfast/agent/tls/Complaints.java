@@ -1,6 +1,10 @@
 package io.holdfast.agent.tls;
 
+import io.github.bucket4j.Bucket;
 import io.holdfast.agent.OneLine;
+import io.holdfast.agent.TokenBuckets;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 
@@ -13,34 +17,22 @@ final class Complaints {
     static final int MAX_CHARS = 500;
 
     private static final int BURST = 20;
-    private static final long ONE_EACH_NANOS = 1_000_000_000L;
 
     private final Logger log;
-    private final LongSupplier nanoClock;
-    private double left = BURST;
-    private long at;
-    private long untold;
+    private final Bucket lines;
+    private final AtomicLong suppressed = new AtomicLong();
 
     Complaints(Logger log, LongSupplier nanoClock) {
         this.log = log;
-        this.nanoClock = nanoClock;
-        this.at = nanoClock.getAsLong();
+        this.lines = TokenBuckets.full(BURST, Duration.ofSeconds(1), nanoClock);
     }
 
     void tell(String line) {
-        long before;
-        synchronized (this) {
-            long now = nanoClock.getAsLong();
-            left = Math.min(BURST, left + (double) (now - at) / ONE_EACH_NANOS);
-            at = now;
-            if (left < 1) {
-                untold++;
-                return;
-            }
-            left--;
-            before = untold;
-            untold = 0;
+        if (!lines.tryConsume(1)) {
+            suppressed.incrementAndGet();
+            return;
         }
+        long before = suppressed.getAndSet(0);
         log.warn(
                 "{}{}",
                 OneLine.of(line, MAX_CHARS),

@@ -1,6 +1,8 @@
 package io.holdfast.agent.tls;
 
+import io.github.bucket4j.Bucket;
 import io.holdfast.agent.OneLine;
+import io.holdfast.agent.TokenBuckets;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -26,7 +28,7 @@ public final class HandshakeLimiter {
     /** How long after its end a flood is still reported. */
     static final Duration REPORTED = Duration.ofMinutes(10);
 
-    private static final long TOKEN_NANOS = Duration.ofSeconds(1).toNanos() / PER_SECOND;
+    private static final Duration REFILL = Duration.ofSeconds(1).dividedBy(PER_SECOND);
     private static final long LOG_NANOS = Duration.ofMinutes(1).toNanos();
     private static final int MAX_BUCKETS = 4096;
     private static final Logger LOG = LoggerFactory.getLogger(HandshakeLimiter.class);
@@ -36,7 +38,7 @@ public final class HandshakeLimiter {
     private final LongSupplier nanoClock;
 
     /** By address or peer, least recently used first. */
-    private final SequencedMap<String, Bucket> buckets = new LinkedHashMap<>();
+    private final SequencedMap<String, Attempts> buckets = new LinkedHashMap<>();
 
     private @Nullable Flood flood;
     private long loggedAt;
@@ -57,11 +59,8 @@ public final class HandshakeLimiter {
         }
     }
 
-    private static final class Bucket {
-        /** The time that it needs to be full again, as of {@link #updatedAt}. */
-        long debtNanos;
-
-        long updatedAt;
+    private final class Attempts {
+        final Bucket tokens = TokenBuckets.full(BURST, REFILL, nanoClock);
 
         /** Since it was last full. */
         int failures;
@@ -90,9 +89,8 @@ public final class HandshakeLimiter {
 
     /** Takes a token from the bucket of an address or a peer. @return false when it is empty */
     synchronized boolean tryAcquire(String key) {
-        Bucket bucket = bucket(key);
-        if (bucket.debtNanos + TOKEN_NANOS <= BURST * TOKEN_NANOS) {
-            bucket.debtNanos += TOKEN_NANOS;
+        Attempts bucket = bucket(key);
+        if (bucket.tokens.tryConsume(1)) {
             return true;
         }
         // Handshakes in progress empty a bucket, too, but a crowd is no flood.
@@ -104,21 +102,25 @@ public final class HandshakeLimiter {
 
     /** Takes more tokens for work that is already done, even from an empty bucket. */
     synchronized void charge(String address, long tokens) {
-        bucket(address).debtNanos += tokens * TOKEN_NANOS;
+        if (tokens > 0) {
+            bucket(address).tokens.consumeIgnoringRateLimits(tokens);
+        }
     }
 
     synchronized void refund(String address, long tokens) {
-        charge(address, -tokens);
+        if (tokens > 0) {
+            bucket(address).tokens.addTokens(tokens);
+        }
     }
 
     /** Whether {@link #charge} has left the address a whole bucket in debt. */
     synchronized boolean isOverdrawn(String address) {
-        return bucket(address).debtNanos > 2 * BURST * TOKEN_NANOS;
+        return bucket(address).tokens.getAvailableTokens() < -BURST;
     }
 
     /** Counts a connection whose token is not refunded. The peer is empty when unknown. */
     synchronized void failed(String address, String peer) {
-        Bucket bucket = bucket(address);
+        Attempts bucket = bucket(address);
         bucket.failures = Math.min(BURST, bucket.failures + 1);
         bucket.lastFailedPeer = peer;
     }
@@ -141,16 +143,12 @@ public final class HandshakeLimiter {
         LISTENING.remove(this);
     }
 
-    /** Returns the bucket, refilled up to now. */
-    private Bucket bucket(String key) {
-        long now = nanoClock.getAsLong();
-        Bucket bucket = buckets.get(key);
-        if (bucket == null || bucket.debtNanos < now - bucket.updatedAt) {
-            bucket = new Bucket();
-        } else {
-            bucket.debtNanos -= now - bucket.updatedAt;
+    /** Returns the attempts of an address or a peer. A full bucket forgets its failures. */
+    private Attempts bucket(String key) {
+        Attempts bucket = buckets.get(key);
+        if (bucket == null || bucket.tokens.getAvailableTokens() == BURST) {
+            bucket = new Attempts();
         }
-        bucket.updatedAt = now;
         buckets.putLast(key, bucket);
         if (buckets.size() > MAX_BUCKETS) {
             buckets.pollFirstEntry();
