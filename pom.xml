@@ -55,7 +55,6 @@
     <subethasmtp.version>7.2.0</subethasmtp.version>
     <jimfs.version>1.3.1</jimfs.version>
     <!-- The platform's 4.15.2 did not resolve. -->
-    <security.version>4.15.1</security.version>
     <nimbus.version>10.9.1</nimbus.version>
     <nimbus-oauth.version>11.39</nimbus-oauth.version>
     <pcollections.version>5.0.0</pcollections.version>
@@ -149,8 +148,6 @@
       <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId><version>${fastcsv.version}</version></dependency>
       <dependency><groupId>com.github.davidmoten</groupId><artifactId>subethasmtp</artifactId><version>${subethasmtp.version}</version></dependency>
       <dependency><groupId>com.google.jimfs</groupId><artifactId>jimfs</artifactId><version>${jimfs.version}</version></dependency>
-      <dependency><groupId>io.micronaut.security</groupId><artifactId>micronaut-security</artifactId><version>${security.version}</version></dependency>
-      <dependency><groupId>io.micronaut.security</groupId><artifactId>micronaut-security-jwt</artifactId><version>${security.version}</version></dependency>
       <dependency><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId><version>${nimbus.version}</version></dependency>
       <dependency><groupId>com.nimbusds</groupId><artifactId>oauth2-oidc-sdk</artifactId><version>${nimbus-oauth.version}</version></dependency>
       <dependency><groupId>org.pcollections</groupId><artifactId>pcollections</artifactId><version>${pcollections.version}</version></dependency>

@@ -1,21 +1,22 @@
 package io.holdfast.node.people;
 
 import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.crypto.factories.DefaultJWSVerifierFactory;
 import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.source.ImmutableJWKSet;
+import com.nimbusds.jose.proc.JWSVerificationKeySelector;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.holdfast.node.init.SignOn;
 import io.holdfast.standard.FormatException;
-import io.micronaut.security.token.Claims;
-import io.micronaut.security.token.jwt.generator.claims.JwtClaimsSetAdapter;
-import io.micronaut.security.token.jwt.signature.jwks.DefaultJwkValidator;
-import io.micronaut.security.token.jwt.signature.jwks.JwksSignatureUtils;
-import io.micronaut.security.token.jwt.validator.AudienceJwtClaimsValidator;
-import io.micronaut.security.token.jwt.validator.JwtClaimsValidatorConfigurationProperties;
 import java.io.IOException;
+import java.security.Key;
 import java.text.ParseException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -110,16 +111,11 @@ public record IdToken(String who, String key) {
     private static JWTClaimsSet validated(
             String text, String keys, SignOn provider, String nonce, Instant now) {
         JWTClaimsSet set = signed(text, keys);
-        Claims claims = new JwtClaimsSetAdapter(set);
-        JwtClaimsValidatorConfigurationProperties ours =
-                new JwtClaimsValidatorConfigurationProperties();
-        ours.setAudience(provider.client());
+        Map<String, Object> claims = set.getClaims();
         require(provider.issuer().equals(set.getIssuer()), "the issuer " + provider.issuer());
+        require(set.getAudience().contains(provider.client()), "the audience " + provider.client());
         require(
-                new AudienceJwtClaimsValidator<>(ours).validate(claims, null),
-                "the audience " + provider.client());
-        require(
-                claims.contains("azp")
+                claims.containsKey("azp")
                         ? provider.client().equals(claims.get("azp"))
                         : set.getAudience().size() == 1,
                 "the authorized party " + provider.client());
@@ -138,8 +134,14 @@ public record IdToken(String who, String key) {
     private static JWTClaimsSet signed(String text, String keys) {
         try {
             SignedJWT token = SignedJWT.parse(text);
-            if (JwksSignatureUtils.verify(token, JWKSet.parse(keys), new DefaultJwkValidator())) {
-                return token.getJWTClaimsSet();
+            JWSHeader header = token.getHeader();
+            var published = new ImmutableJWKSet<>(JWKSet.parse(keys));
+            var selector =
+                    new JWSVerificationKeySelector<>(JWSAlgorithm.Family.SIGNATURE, published);
+            for (Key key : selector.selectJWSKeys(header, null)) {
+                if (token.verify(new DefaultJWSVerifierFactory().createJWSVerifier(header, key))) {
+                    return token.getJWTClaimsSet();
+                }
             }
         } catch (ParseException | JOSEException | RuntimeException e) {
             // Its message may have a part of the token in it.

@@ -1,5 +1,6 @@
 package io.holdfast.node.people;
 
+import com.nimbusds.oauth2.sdk.http.HTTPRequest;
 import io.holdfast.agent.pki.Pem;
 import io.holdfast.node.init.SignOn;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -63,13 +63,11 @@ final class ProviderLine implements AutoCloseable {
                         .header("Authorization", "Bearer " + accessToken));
     }
 
-    String post(String address, String form, Optional<String> authorization) throws IOException {
-        HttpRequest.Builder request =
-                HttpRequest.newBuilder(SignOn.address(address))
-                        .header("Content-Type", "application/x-www-form-urlencoded")
-                        .POST(HttpRequest.BodyPublishers.ofString(form));
-        authorization.ifPresent(value -> request.header("Authorization", value));
-        return send(request);
+    /** Sends a request that Nimbus has built. Its own sender limits neither the size nor the total time of a response. */
+    String post(HTTPRequest form) throws IOException {
+        HttpRequest.Builder request = HttpRequest.newBuilder(form.getURI());
+        form.getHeaderMap().forEach((name, values) -> request.header(name, values.getFirst()));
+        return send(request.POST(HttpRequest.BodyPublishers.ofString(form.getBody())));
     }
 
     private String send(HttpRequest.Builder request) throws IOException {

@@ -1,7 +1,19 @@
 package io.holdfast.node.people;
 
 import com.google.common.base.Ascii;
-import com.google.common.hash.Hashing;
+import com.nimbusds.oauth2.sdk.AuthorizationCode;
+import com.nimbusds.oauth2.sdk.AuthorizationCodeGrant;
+import com.nimbusds.oauth2.sdk.ResponseType;
+import com.nimbusds.oauth2.sdk.Scope;
+import com.nimbusds.oauth2.sdk.TokenRequest;
+import com.nimbusds.oauth2.sdk.auth.ClientSecretBasic;
+import com.nimbusds.oauth2.sdk.auth.Secret;
+import com.nimbusds.oauth2.sdk.id.ClientID;
+import com.nimbusds.oauth2.sdk.id.State;
+import com.nimbusds.oauth2.sdk.pkce.CodeChallengeMethod;
+import com.nimbusds.oauth2.sdk.pkce.CodeVerifier;
+import com.nimbusds.openid.connect.sdk.AuthenticationRequest;
+import com.nimbusds.openid.connect.sdk.Nonce;
 import io.holdfast.node.init.Account;
 import io.holdfast.node.init.Seal;
 import io.holdfast.node.init.SignOn;
@@ -11,15 +23,9 @@ import io.holdfast.standard.JsonView;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Base64;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
-import java.util.stream.Collectors;
 
 /**
  * Signs people in by OpenID Connect: the code flow with PKCE, state and nonce. The provider is asked only while somebody does that, and nothing of
@@ -77,47 +83,34 @@ public final class SingleSignOn {
     /** @param console {@code https://HOST:PORT}, as the browser knows it; the provider checks that */
     public Departure leave(String console, String back, InetAddress from) throws Denied {
         SignOn provider = provider();
+        Seal verifier = Seal.random(sessions.notes.random());
         URI at =
                 talk(
                         provider,
                         from,
-                        (_, discovered) ->
-                                SignOn.address(discovered.string("authorization_endpoint")));
-        Seal verifier = Seal.random(sessions.notes.random());
-        String challenge =
-                Base64.getUrlEncoder()
-                        .withoutPadding()
-                        .encodeToString(
-                                Hashing.sha256()
-                                        .hashString(verifier.print(), StandardCharsets.US_ASCII)
-                                        .asBytes());
-        String query =
-                form(
-                        Map.of(
-                                "response_type",
-                                "code",
-                                "scope",
-                                "openid profile email",
-                                "client_id",
-                                provider.client(),
-                                "redirect_uri",
-                                console + SignOn.WAY_BACK,
-                                "state",
-                                verifier.mark("state"),
-                                "nonce",
-                                verifier.mark("nonce"),
-                                "code_challenge",
-                                challenge,
-                                "code_challenge_method",
-                                "S256"));
+                        (_, discovered) -> request(provider, console, verifier, discovered));
         return new Departure(
-                at.toASCIIString() + (at.getRawQuery() == null ? "?" : "&") + query,
+                at.toASCIIString(),
                 sessions.notes.write(
                         TRIP + provider.binding(),
                         AWAY,
                         verifier.print(),
                         console,
                         back.length() > LONGEST_BACK ? "" : back));
+    }
+
+    private static URI request(
+            SignOn provider, String console, Seal verifier, JsonView discovered) {
+        Scope scope = new Scope("openid", "profile", "email");
+        ClientID client = new ClientID(provider.client());
+        URI redirect = URI.create(console + SignOn.WAY_BACK);
+        return new AuthenticationRequest.Builder(ResponseType.CODE, scope, client, redirect)
+                .endpointURI(SignOn.address(discovered.string("authorization_endpoint")))
+                .state(new State(verifier.mark("state")))
+                .nonce(new Nonce(verifier.mark("nonce")))
+                .codeChallenge(new CodeVerifier(verifier.print()), CodeChallengeMethod.S256)
+                .build()
+                .toURI();
     }
 
     /** Judges what a browser brings back. */
@@ -132,7 +125,7 @@ public final class SingleSignOn {
                             .orElseThrow(() ->
                                     new Denied(
                                             "That sign-in took too long, or was begun in another browser. Try again."));
-            if (code.isEmpty()) {
+            if (code.isBlank()) {
                 throw new Denied("The provider has not let you in.");
             }
             IdToken token =
@@ -181,33 +174,20 @@ public final class SingleSignOn {
     private IdToken redeem(
             SignOn provider, Notes.Note trip, String code, ProviderLine line, JsonView discovered)
             throws IOException {
-        Map<String, String> fields =
-                new HashMap<>(
-                        Map.of(
-                                "grant_type",
-                                "authorization_code",
-                                "code",
-                                code,
-                                "redirect_uri",
-                                trip.word(1) + SignOn.WAY_BACK,
-                                "code_verifier",
-                                trip.word(0)));
-        Optional<String> basic =
+        URI endpoint = SignOn.address(discovered.string("token_endpoint"));
+        ClientID client = new ClientID(provider.client());
+        var grant =
+                new AuthorizationCodeGrant(
+                        new AuthorizationCode(code),
+                        URI.create(trip.word(1) + SignOn.WAY_BACK),
+                        new CodeVerifier(trip.word(0)));
+        TokenRequest request =
                 provider.openSecret(sessions.nodesKey)
-                        .map(secret ->
-                                "Basic "
-                                        + Base64.getEncoder()
-                                                .encodeToString(
-                                                        (part(provider.client())
-                                                                        + ":"
-                                                                        + part(secret))
-                                                                .getBytes(StandardCharsets.UTF_8)));
-        if (basic.isEmpty()) {
-            fields.put("client_id", provider.client());
-        }
-        JsonView tokens =
-                Json.parse(line.post(discovered.string("token_endpoint"), form(fields), basic))
-                        .view();
+                        .map(secret -> new ClientSecretBasic(client, new Secret(secret)))
+                        .map(basic -> new TokenRequest.Builder(endpoint, basic, grant))
+                        .orElseGet(() -> new TokenRequest.Builder(endpoint, client, grant))
+                        .build();
+        JsonView tokens = Json.parse(line.post(request.toHTTPRequest())).view();
         return IdToken.check(
                 tokens.string("id_token"),
                 line.get(discovered.string("jwks_uri")),
@@ -242,7 +222,7 @@ public final class SingleSignOn {
                         "it calls itself " + Ascii.truncate(discovered.string("issuer"), 200, "…"));
             }
             return talk.with(line, discovered);
-        } catch (IOException | FormatException e) {
+        } catch (IOException | IllegalArgumentException e) {
             String why =
                     e instanceof FormatException wrong
                             ? "its answer lacks " + wrong.expected()
@@ -256,16 +236,5 @@ public final class SingleSignOn {
         } finally {
             calls.release();
         }
-    }
-
-    private static String form(Map<String, String> fields) {
-        return fields.entrySet().stream()
-                .map(e -> e.getKey() + "=" + part(e.getValue()))
-                .sorted()
-                .collect(Collectors.joining("&"));
-    }
-
-    private static String part(String text) {
-        return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.node.init.SignOn;
 import io.holdfast.standard.FormatException;
-import io.micronaut.context.ApplicationContext;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
@@ -67,17 +66,6 @@ class IdTokenTest {
                             "")) {
                 assertThatThrownBy(() -> check.apply(forged)).hasMessageContaining("signature");
             }
-        }
-    }
-
-    @Test
-    void noContextHasABeanOfTheLibrary() {
-        try (ApplicationContext context =
-                ApplicationContext.builder().deduceEnvironment(false).start()) {
-            assertThat(context.getAllBeanDefinitions())
-                    .extracting(bean -> bean.getClass().getName())
-                    .isNotEmpty()
-                    .noneMatch(name -> name.startsWith("io.micronaut.security"));
         }
     }
 
