@@ -86,6 +86,7 @@ class LayeringTest {
                     "node.cli.PortalRunner",
                     "node.config.PortalConfig",
                     "node.console.Assets",
+                    "node.console.AuthFilter",
                     "node.console.ConsoleCertificate",
                     "node.console.ConsoleServer",
                     "node.console.Exchange",

@@ -1,6 +1,7 @@
 package io.holdfast.portal;
 
 import io.holdfast.node.console.Assets;
+import io.holdfast.node.console.AuthFilter;
 import io.holdfast.node.console.Open;
 import io.holdfast.node.console.Pages;
 import io.holdfast.node.console.Problems;
@@ -21,14 +22,14 @@ class FramePages {
 
     @Error(global = true)
     HttpResponse<?> thrown(HttpRequest<?> request, Throwable thrown) {
-        return Doorway.stay(request)
+        return AuthFilter.exchange(request, Stay.class)
                 .<HttpResponse<?>>map(stay -> Problems.answer(stay, thrown, "the portal"))
                 .orElse(HttpResponse.badRequest());
     }
 
     @Error(global = true, status = HttpStatus.NOT_FOUND)
     HttpResponse<?> missing(HttpRequest<?> request) {
-        return Doorway.stay(request)
+        return AuthFilter.exchange(request, Stay.class)
                 .<HttpResponse<?>>map(Problems::notFound)
                 .orElse(HttpResponse.badRequest());
     }

@@ -42,7 +42,7 @@ public class Problems {
 
     @Error(global = true)
     HttpResponse<?> thrown(HttpRequest<?> request, Throwable thrown) {
-        return Entrance.visit(request)
+        return AuthFilter.exchange(request, Visit.class)
                 .<HttpResponse<?>>map(
                         visit -> answer(visit, thrown, "node " + visit.place().node()))
                 .orElse(HttpResponse.badRequest());
@@ -97,7 +97,7 @@ public class Problems {
         if (request.getAttribute(KEPT).orElse(null) instanceof HttpResponse<?> kept) {
             return kept;
         }
-        return Entrance.visit(request)
+        return AuthFilter.exchange(request, Visit.class)
                 .<HttpResponse<?>>map(Problems::notFound)
                 .orElse(HttpResponse.badRequest());
     }
