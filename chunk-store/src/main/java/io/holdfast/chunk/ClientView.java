@@ -150,18 +150,9 @@ public final class ClientView {
     private @Nullable NamedElsewhere elsewhere;
 
     /**
-     * A view of the client's own.
+     * A view of some pieces.
      *
-     * @param pieces ids of PIECE frames that the session may know; those that the store lacks are
-     *     passed over
-     */
-    public ClientView(Frames frames, List<ChunkId> pieces) {
-        this(frames, pieces, Optional.empty());
-    }
-
-    /**
-     * As {@link #ClientView(Frames, List)}.
-     *
+     * @param pieces ids of PIECE frames that the session may know; those that the store lacks are skipped
      * @param poolLock present where the store is a member of a pool; one for all sessions of a client, and held while a read is checked,
      *     which may walk all the pieces. In a pool a piece is made by {@link #prove}, and a chunk is pinned only when it
      *     is asked for: each backup would else keep here what this member has handed over

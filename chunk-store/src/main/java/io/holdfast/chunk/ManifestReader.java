@@ -138,31 +138,6 @@ public final class ManifestReader {
         return top;
     }
 
-    /** The entry of this name in a directory; reads only the nodes on the way. */
-    public Optional<ManifestEntry> find(Reference directory, byte[] name) throws IOException {
-        ByteString wanted = ByteString.copyFrom(name);
-        Read node = node(directory);
-        for (int level = 0; node.body().hasDirectoryIndex(); level++) {
-            Part on = node.body().getDirectoryIndex().getParts(0);
-            for (Part part : node.body().getDirectoryIndex().getPartsList()) {
-                if (compare(part.getFirstName(), wanted) <= 0) {
-                    on = part;
-                }
-            }
-            if (level == MAX_INDEX_LEVELS) {
-                throw corrupt(
-                        node.id(), "more than " + MAX_INDEX_LEVELS + " levels of index nodes");
-            }
-            node = node(node.children().get(on.getNode()));
-        }
-        for (Entry entry : node.body().getDirectory().getEntriesList()) {
-            if (entry.getName().equals(wanted)) {
-                return Optional.of(entry(node, entry));
-            }
-        }
-        return Optional.empty();
-    }
-
     /** Checks one node of any kind, with its entries, and gives all that it names. Reads no other node. */
     public List<Reference> children(Reference node) throws IOException {
         Read read = node(node);

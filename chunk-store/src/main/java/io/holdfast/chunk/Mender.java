@@ -70,11 +70,6 @@ public final class Mender {
 
     private final AtomicLong mended = new AtomicLong();
 
-    /** One that does not tell clients apart. */
-    public Mender(ChunkStore store, Other other) {
-        this(store, other, _ -> Budget.unlimited(store));
-    }
-
     /**
      * Mends {@code store}, which stays the caller's.
      *

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -357,7 +358,7 @@ public abstract class ChunkStoreContractTest {
     void aViewKnowsAFrameThatItSentOnceThatIsDurable() throws Exception {
         List<byte[]> frames = new ArrayList<>(Samples.pieceFrames(7, 1));
         byte[] piece = frames.removeLast();
-        ClientView view = new ClientView(store.frames(OTHER), List.of());
+        ClientView view = new ClientView(store.frames(OTHER), List.of(), Optional.empty());
         for (byte[] frame : frames) {
             view.append(frame, 0, frame.length);
         }
@@ -373,7 +374,9 @@ public abstract class ChunkStoreContractTest {
     void aViewKnowsItsPiecesAndWhatItSentAndNothingElse() throws Exception {
         List<byte[]> own = committed(5, 20);
         List<byte[]> others = committed(6, 20);
-        ClientView view = new ClientView(store.frames(OTHER), List.of(Samples.id(own.getLast())));
+        ClientView view =
+                new ClientView(
+                        store.frames(OTHER), List.of(Samples.id(own.getLast())), Optional.empty());
         List<ChunkId> ids = own.stream().map(Samples::id).toList();
         assertThat(view.missing(ids).isEmpty()).isTrue();
         List<ChunkId> foreign = others.stream().map(Samples::id).toList();
@@ -396,7 +399,7 @@ public abstract class ChunkStoreContractTest {
                         throw new AssertionError("pinned " + id);
                     }
                 };
-        ClientView view = new ClientView(frames, List.of());
+        ClientView view = new ClientView(frames, List.of(), Optional.empty());
         assertThat(view.add(foreign, of(OTHER)).isEmpty()).isTrue();
         assertThat(view.missing(foreign).cardinality()).isEqualTo(foreign.size());
         assertThatThrownBy(() -> view.read(foreign.getFirst()))
@@ -406,7 +409,7 @@ public abstract class ChunkStoreContractTest {
     @Test
     void aViewCommitsOnlyWhatItSentOrKnew() throws Exception {
         List<byte[]> others = committed(6, 20);
-        ClientView view = new ClientView(store.frames(OTHER), List.of());
+        ClientView view = new ClientView(store.frames(OTHER), List.of(), Optional.empty());
         byte[] piece = others.getLast();
         // All of it is in the store, and none of it is told.
         assertThat(view.commit(piece)).containsExactly(PieceHeader.parse(piece).root());
@@ -438,7 +441,7 @@ public abstract class ChunkStoreContractTest {
                         return super.read(id);
                     }
                 };
-        ClientView view = new ClientView(frames, List.of(Samples.id(piece)));
+        ClientView view = new ClientView(frames, List.of(Samples.id(piece)), Optional.empty());
         assertThatThrownBy(() -> view.missing(List.of(root))).isInstanceOf(IOException.class);
         assertThat(view.commit(piece)).isNotEmpty();
     }
@@ -447,7 +450,9 @@ public abstract class ChunkStoreContractTest {
     void aViewReadsFromItsPiecesDownwards() throws Exception {
         List<byte[]> own = committed(5, 3);
         List<byte[]> others = committed(6, 3);
-        ClientView view = new ClientView(store.frames(OTHER), List.of(Samples.id(own.getLast())));
+        ClientView view =
+                new ClientView(
+                        store.frames(OTHER), List.of(Samples.id(own.getLast())), Optional.empty());
         for (byte[] frame : List.of(others.getLast(), others.getFirst(), own.getFirst())) {
             assertThatThrownBy(() -> view.read(Samples.id(frame)))
                     .isInstanceOf(StoreException.Missing.class);
@@ -464,7 +469,7 @@ public abstract class ChunkStoreContractTest {
         List<byte[]> own = committed(5, 3);
         ChunkId piece = Samples.id(own.getLast());
         ChunkId data = Samples.id(own.getFirst());
-        ClientView view = new ClientView(store.frames(OTHER), List.of());
+        ClientView view = new ClientView(store.frames(OTHER), List.of(), Optional.empty());
         List<ChunkId> named = List.of(data, piece, ChunkId.of(new byte[32]));
         assertThat(view.add(named, of(OTHER)).isEmpty()).isTrue();
         assertThat(view.missing(List.of(data)).isEmpty()).isFalse();
@@ -476,7 +481,9 @@ public abstract class ChunkStoreContractTest {
     void whatWasDamagedIsMissingInAViewToo() throws Exception {
         List<byte[]> own = committed(5, 3);
         ChunkId lost = Samples.id(own.get(1));
-        ClientView view = new ClientView(store.frames(OTHER), List.of(Samples.id(own.getLast())));
+        ClientView view =
+                new ClientView(
+                        store.frames(OTHER), List.of(Samples.id(own.getLast())), Optional.empty());
         assertThat(view.missing(List.of(lost)).isEmpty()).isTrue();
         damage(lost);
         assertThatThrownBy(() -> store.read(lost)).isInstanceOf(StoreException.Corrupt.class);

@@ -272,10 +272,6 @@ class ManifestTest {
                         nodes.chunk(1).id(),
                         nodes.chunk(2).id(),
                         nodes.chunk(3).id());
-        for (ManifestEntry entry : entries) {
-            assertThat(new ManifestReader(nodes).find(node, entry.name())).contains(entry);
-        }
-        assertThat(new ManifestReader(nodes).find(node, name("nowhere"))).isEmpty();
     }
 
     @Test
@@ -371,9 +367,6 @@ class ManifestTest {
         assertThat(back.getLast().content()).hasSize(50_000);
         assertThat(new ArrayList<>(back.getLast().content())).isEqualTo(many);
         assertThat(nodes.opened).isLessThan(60);
-        nodes.opened = 0;
-        assertThat(new ManifestReader(nodes).find(root, name("file-00012345"))).isPresent();
-        assertThat(nodes.opened).isEqualTo(2);
 
         // What does not change is not written again.
         int before = nodes.plain.size();
@@ -405,9 +398,6 @@ class ManifestTest {
         assertThat(read(root)).isEqualTo(entries);
         // What was read back writes the same nodes again, split lists included.
         assertThat(writer.directory(read(root))).isEqualTo(root);
-        for (ManifestEntry entry : entries) {
-            assertThat(new ManifestReader(nodes).find(root, entry.name())).contains(entry);
-        }
     }
 
     @ParameterizedTest(name = "seed {0}")
@@ -436,7 +426,6 @@ class ManifestTest {
                             entry.content().forEach(id -> {});
                         }
                     }
-                    new ManifestReader(nodes).find(root, name("f030"));
                 } catch (java.io.UncheckedIOException e) {
                     throw e.getCause();
                 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -43,7 +44,8 @@ class ReadOnlyViewTest {
             assertThatThrownBy(view::sync).isInstanceOf(StoreException.ReadOnly.class);
             assertThatThrownBy(() -> view.commitPiece(SESSION, frame))
                     .isInstanceOf(StoreException.ReadOnly.class);
-            ClientView client = new ClientView(view.frames(SESSION), List.of(before));
+            ClientView client =
+                    new ClientView(view.frames(SESSION), List.of(before), Optional.empty());
             assertThat(client.read(before)).isEqualTo(frame);
             assertThatThrownBy(() -> client.append(frame, 0, frame.length))
                     .isInstanceOf(StoreException.ReadOnly.class);

@@ -16,11 +16,6 @@ record Rules(Set<Rule> removed) {
         removed = Collections.unmodifiableSet(removed);
     }
 
-    /** All but one. */
-    static Rules without(Rule rule) {
-        return new Rules(EnumSet.of(rule));
-    }
-
     boolean has(Rule rule) {
         return removed.isEmpty() || !removed.contains(rule);
     }

@@ -42,12 +42,7 @@ public sealed interface SiteEvent {
      */
     record PeerReport(
             String member, Epoch promise, SiteRole role, Epoch epoch, Epoch lineage, long round)
-            implements SiteEvent {
-        /** In P2. */
-        public PeerReport(String member, Epoch promise, SiteRole role, Epoch epoch, long round) {
-            this(member, promise, role, epoch, epoch, round);
-        }
-    }
+            implements SiteEvent {}
 
     /**
      * The operator wants this site active.

@@ -7,6 +7,7 @@ import static io.holdfast.modeswitch.SimProfile.P3_SMALL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -110,7 +111,7 @@ class MutationTest {
         long from = RARE.getOrDefault(rule, 1L);
         for (long seed = from; seed < from + SEEDS; seed++) {
             try {
-                Simulation.run(seed, profile, Rules.without(rule));
+                Simulation.run(seed, profile, new Rules(EnumSet.of(rule)));
             } catch (SimViolation missed) {
                 if (!missed.invariant().matches(mustBreak(rule))) {
                     continue;

@@ -158,7 +158,12 @@ final class SimOperator {
                     case 2 -> new SiteEvent.PromiseDurable(agent, to.state.promise());
                     default ->
                             new SiteEvent.PeerReport(
-                                    agent, invented, SiteRole.ACTIVE, invented, to.state.round());
+                                    agent,
+                                    invented,
+                                    SiteRole.ACTIVE,
+                                    invented,
+                                    invented,
+                                    to.state.round());
                 });
     }
 

@@ -2,6 +2,7 @@ package io.holdfast.modeswitch;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -53,7 +54,7 @@ final class SimulateMain {
                     case "--trace" -> trace = true;
                     case "--json" -> json = true;
                     case "--profile" -> profiles.add(SimProfile.of(args[++i]));
-                    case "--without" -> rules = Rules.without(rule(args[++i]));
+                    case "--without" -> rules = new Rules(EnumSet.of(rule(args[++i])));
                     default -> throw new IllegalArgumentException("Unknown option " + args[i]);
                 }
             }

@@ -3,6 +3,7 @@ package io.holdfast.modeswitch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
@@ -150,7 +151,7 @@ class SimulationTest {
     /** What a failing seed prints: the violation, how it came to it, and the command that shows all. */
     @Test
     void aViolationEndsWithItsTraceAndTheCommand() {
-        Rules rules = Rules.without(Rule.CONFIRM_ASKS_OWN);
+        Rules rules = new Rules(EnumSet.of(Rule.CONFIRM_ASKS_OWN));
         long seed = 448;
         SimViolation broken =
                 catchThrowableOfType(

@@ -61,11 +61,11 @@ class SiteMachineTest {
     }
 
     private static SiteEvent.PeerReport report(String member, Epoch promise, long round) {
-        return new SiteEvent.PeerReport(member, promise, SiteRole.STANDBY, E1, round);
+        return new SiteEvent.PeerReport(member, promise, SiteRole.STANDBY, E1, E1, round);
     }
 
     private static SiteEvent.PeerReport active(String member, Epoch epoch) {
-        return new SiteEvent.PeerReport(member, epoch, SiteRole.ACTIVE, epoch, 0);
+        return new SiteEvent.PeerReport(member, epoch, SiteRole.ACTIVE, epoch, epoch, 0);
     }
 
     private static Driver activeLocal() {

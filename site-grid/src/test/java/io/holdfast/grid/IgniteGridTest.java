@@ -189,11 +189,15 @@ class IgniteGridTest {
                 },
                 null);
         for (int port : List.of(Grid.PORT, Grid.PORT + 1)) {
-            assertThat(getsIn(identity("storage", "b").sslContext(), port)).isTrue();
+            assertThat(getsIn(identity("storage", "b").sslContext(PeerIdentity.PRODUCTION), port))
+                    .isTrue();
             assertThat(getsIn(nobody, port)).as("without a certificate").isFalse();
-            assertThat(getsIn(identity("storage", "d1").sslContext(), port)).isFalse();
+            assertThat(getsIn(identity("storage", "d1").sslContext(PeerIdentity.PRODUCTION), port))
+                    .isFalse();
             for (String role : List.of("agent", "node", "operator", "portal", "rehearsal")) {
-                assertThat(getsIn(identity(role, "b").sslContext(), port)).as(role).isFalse();
+                assertThat(getsIn(identity(role, "b").sslContext(PeerIdentity.PRODUCTION), port))
+                        .as(role)
+                        .isFalse();
             }
             floodLeavesFew(port);
         }
@@ -403,7 +407,12 @@ class IgniteGridTest {
                                             && line.contains("comes from " + B)));
             assertThat(lines).anyMatch(line -> line.startsWith("Refused " + B + " at port 9874"));
             for (int port : List.of(Grid.PORT, Grid.PORT + 1)) {
-                assertThat(getsIn(identity("storage", "b").sslContext(), port)).isFalse();
+                assertThat(
+                                getsIn(
+                                        identity("storage", "b")
+                                                .sslContext(PeerIdentity.PRODUCTION),
+                                        port))
+                        .isFalse();
             }
             a.members(TWO);
             awaitAnswer(a, "b");

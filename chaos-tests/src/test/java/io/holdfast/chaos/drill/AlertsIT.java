@@ -3,6 +3,7 @@ package io.holdfast.chaos.drill;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.standard.Json;
 import java.net.InetAddress;
@@ -158,7 +159,7 @@ class AlertsIT {
         String served;
         try (HttpClient client =
                 HttpClient.newBuilder()
-                        .sslContext(tls.sslContext())
+                        .sslContext(tls.sslContext(PeerIdentity.PRODUCTION))
                         .version(HttpClient.Version.HTTP_1_1)
                         .build()) {
             served =

@@ -15,6 +15,7 @@ import com.sun.net.httpserver.HttpsServer;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.pki.Credentials;
 import io.holdfast.agent.pki.Pem;
+import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -52,7 +53,9 @@ final class Provider implements AutoCloseable {
         server =
                 HttpsServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         server.setHttpsConfigurator(
-                new HttpsConfigurator(TlsMaterial.of(own, InstantSource.system()).sslContext()));
+                new HttpsConfigurator(
+                        TlsMaterial.of(own, InstantSource.system())
+                                .sslContext(PeerIdentity.PRODUCTION)));
         issuer = "https://127.0.0.1:" + server.getAddress().getPort();
         serve(
                 "/.well-known",

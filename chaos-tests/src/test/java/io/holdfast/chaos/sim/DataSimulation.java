@@ -428,7 +428,12 @@ final class DataSimulation implements SimStore.Sweeping {
                 new Posted(
                         to,
                         new SiteEvent.PeerReport(
-                                SimSite.name(from.site), s.promise(), s.role(), s.epoch(), round)));
+                                SimSite.name(from.site),
+                                s.promise(),
+                                s.role(),
+                                s.epoch(),
+                                s.epoch(),
+                                round)));
     }
 
     /** What a site waits for, if it has come. */

@@ -70,31 +70,6 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
             boolean proven,
             Set<Site> expiredAt,
             RetentionPlan.Counting counting) {
-        /** A piece without a schedule, which counts for its own source only. */
-        public Piece(
-                UUID id,
-                String source,
-                long timeMicros,
-                Retention local,
-                Retention dr,
-                boolean drMayGoFirst,
-                boolean held,
-                boolean restorable,
-                boolean proven,
-                Set<Site> expiredAt) {
-            this(
-                    id,
-                    source,
-                    timeMicros,
-                    local,
-                    dr,
-                    drMayGoFirst,
-                    held,
-                    restorable,
-                    proven,
-                    expiredAt,
-                    RetentionPlan.Counting.PLAIN);
-        }
 
         /** Copies the set, and refuses the witness, which keeps nothing. */
         public Piece {

@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,7 +59,8 @@ class FolderChunkStoreTest extends ChunkStoreContractTest {
 
     @Test
     void pinsCountInTheMemoryOfAView() throws Exception {
-        ClientView view = new ClientView(store.frames(Samples.SESSION), List.of());
+        ClientView view =
+                new ClientView(store.frames(Samples.SESSION), List.of(), Optional.empty());
         byte[] frame = Samples.dataFrame(sealer, 1, 1);
         for (int i = 0; i < 600; i++) {
             ByteBuffer.wrap(frame).putInt(frame.length - 4, i);

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -94,7 +95,8 @@ final class IndexBenchmark {
             heap("heap when open", 64);
             rate("absent", 100_000, () -> ids(-1).stream().noneMatch(store::holds));
             rate("present, at random", 2_000, () -> ids(1).stream().allMatch(store::holds));
-            ClientView stranger = new ClientView(store.frames(UUID.randomUUID()), List.of());
+            ClientView stranger =
+                    new ClientView(store.frames(UUID.randomUUID()), List.of(), Optional.empty());
             rate(
                     "absent, to a client",
                     2_000,

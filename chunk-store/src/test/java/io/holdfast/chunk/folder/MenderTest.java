@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -98,7 +99,8 @@ class MenderTest {
         ClientView view =
                 new ClientView(
                         here.mendedFrames(SESSION, Mender.Budget.unlimited(sized)),
-                        List.of(Frame.id(piece)));
+                        List.of(Frame.id(piece)),
+                        Optional.empty());
         List<byte[]> read = new ArrayList<>();
         for (byte[] frame : frames.reversed()) {
             read.add(view.read(Frame.id(frame)));
@@ -124,7 +126,8 @@ class MenderTest {
         ClientView view =
                 new ClientView(
                         here.mendedFrames(SESSION, Mender.Budget.unlimited(here)),
-                        List.of(Frame.id(piece)));
+                        List.of(Frame.id(piece)),
+                        Optional.empty());
         for (byte[] frame : frames.reversed()) {
             if (Frame.parse(frame, 0, frame.length).kind() != FrameKind.DATA) {
                 assertThat(view.read(Frame.id(frame))).isEqualTo(frame);
@@ -170,7 +173,9 @@ class MenderTest {
         here.mendWith(mender());
         ClientView view =
                 new ClientView(
-                        here.mendedFrames(SESSION, Mender.Budget.unlimited(here)), List.of());
+                        here.mendedFrames(SESSION, Mender.Budget.unlimited(here)),
+                        List.of(),
+                        Optional.empty());
 
         assertThatThrownBy(() -> view.read(Frame.id(data)))
                 .isInstanceOf(StoreException.Missing.class);
@@ -250,7 +255,9 @@ class MenderTest {
     @Test
     void bytesOfAnotherChunkAreNotTaken() throws IOException {
         ChunkId absent = Samples.reference(5).id();
-        Mender mender = new Mender(here, (ids, sink) -> sink.accept(data));
+        Mender mender =
+                new Mender(
+                        here, (ids, sink) -> sink.accept(data), _ -> Mender.Budget.unlimited(here));
         int before = here.inventory().size();
 
         assertThat(mender.mend(List.of(absent))).containsExactly(absent);

@@ -63,7 +63,8 @@ final class RottenPacks {
                             // Left out.
                         }
                     }
-                });
+                },
+                _ -> Mender.Budget.unlimited(here));
     }
 
     /** Nodes that each name the one before, from a chunk up to a PIECE: what a stolen client may commit. */

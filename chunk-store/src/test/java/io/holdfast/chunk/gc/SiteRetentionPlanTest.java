@@ -41,7 +41,8 @@ class SiteRetentionPlanTest {
                 false,
                 true,
                 true,
-                NOWHERE);
+                NOWHERE,
+                RetentionPlan.Counting.PLAIN);
     }
 
     private static Piece with(Piece p, boolean first, boolean held, Set<Site> expiredAt) {
@@ -55,7 +56,8 @@ class SiteRetentionPlanTest {
                 held,
                 p.restorable(),
                 p.proven(),
-                expiredAt);
+                expiredAt,
+                RetentionPlan.Counting.PLAIN);
     }
 
     /** The verdict on the last of some pieces, beside a new one of the same policy. */
@@ -230,7 +232,8 @@ class SiteRetentionPlanTest {
                                 random.nextInt(20) == 0,
                                 random.nextInt(10) > 0,
                                 random.nextInt(4) > 0,
-                                expired.getOrDefault(p.id(), NOWHERE)));
+                                expired.getOrDefault(p.id(), NOWHERE),
+                                RetentionPlan.Counting.PLAIN));
                 long time = NOW + day * DAY + DAY / 2;
                 SiteRetentionPlan plan = SiteRetentionPlan.of(pieces, time, true, active);
                 assertThat(plan.verdicts()).hasSameSizeAs(pieces);

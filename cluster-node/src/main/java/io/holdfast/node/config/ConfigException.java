@@ -5,7 +5,6 @@ import java.util.stream.Collectors;
 
 /** A configuration that cannot be used, with every problem that was found. Nothing was started. */
 public final class ConfigException extends Exception {
-    private final List<Problem> problems;
 
     /** With at least one problem of the file. */
     public ConfigException(String file, List<Problem> problems) {
@@ -13,7 +12,6 @@ public final class ConfigException extends Exception {
                 problems.stream()
                         .map(p -> file + ":" + p.line() + ": " + p.message())
                         .collect(Collectors.joining("\n")));
-        this.problems = List.copyOf(problems);
     }
 
     /** With one problem, in this line of the file. */
@@ -24,7 +22,6 @@ public final class ConfigException extends Exception {
     /** About what the configuration names, where the file itself is well. */
     public ConfigException(String message) {
         super(message);
-        this.problems = List.of();
     }
 
     /**
@@ -34,11 +31,6 @@ public final class ConfigException extends Exception {
      * @param message the key, what stands there, and the expected form
      */
     public record Problem(int line, String message) {}
-
-    /** All problems of the file, by line. */
-    public List<Problem> problems() {
-        return problems;
-    }
 
     @Override
     public String getMessage() {

@@ -184,11 +184,6 @@ public abstract class Exchange {
         return uri.getRawPath() + (uri.getRawQuery() == null ? "" : "?" + uri.getRawQuery());
     }
 
-    /** The browser's IP address. */
-    public String from() {
-        return request.getRemoteAddress().getAddress().getHostAddress();
-    }
-
     /** A field of the form, or else of the query, as it was typed; empty where there is none. */
     public String field(String name) {
         return fields(name).stream().findFirst().orElse("");

@@ -91,30 +91,6 @@ public record ClusterPlan(
         }
     }
 
-    /** A plan without a witness. */
-    public ClusterPlan(
-            String name,
-            String profile,
-            List<String> local,
-            List<String> dr,
-            int localStoragePort,
-            int drStoragePort,
-            String localDevice,
-            String drDevice,
-            String cron) {
-        this(
-                name,
-                profile,
-                local,
-                dr,
-                localStoragePort,
-                drStoragePort,
-                localDevice,
-                drDevice,
-                cron,
-                Optional.empty());
-    }
-
     /** Whether a profile has a witness. */
     public static boolean isP3(String profile) {
         return profile.equals("p3") || profile.equals("p3-small");

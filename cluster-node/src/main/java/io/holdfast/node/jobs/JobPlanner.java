@@ -215,20 +215,6 @@ public final class JobPlanner {
                         .toList();
     }
 
-    /** A restore of a catalogued piece onto a client, whose owners go by name. */
-    public static Job restore(
-            CatalogRecord row,
-            Client target,
-            String folder,
-            @Nullable String from,
-            List<String> include,
-            Overwrite overwrite,
-            boolean dryRun,
-            @Nullable String grant,
-            UUID job) {
-        return restore(row, target, folder, from, include, overwrite, dryRun, false, grant, job);
-    }
-
     /** A restore of a catalogued piece onto a client. */
     public static Job restore(
             CatalogRecord row,

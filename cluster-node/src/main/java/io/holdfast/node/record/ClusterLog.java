@@ -103,18 +103,6 @@ public final class ClusterLog implements ClusterRecord {
         return last;
     }
 
-    /** What every acknowledged write is in. @throws ApiException UNAVAILABLE when nobody leads */
-    ClusterState read() {
-        try {
-            return RaftHost.await(raft.readLinearizable(lineage));
-        } catch (IOException e) {
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE,
-                    "Cannot read the cluster's record: " + e.getMessage(),
-                    "Try again when a leader is elected; see: holdfast status");
-        }
-    }
-
     /** What is known while no lineage is open: the state of the lineage that was left. */
     public void remember(ClusterState known) {
         last = known;

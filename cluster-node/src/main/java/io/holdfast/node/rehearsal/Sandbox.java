@@ -172,10 +172,6 @@ final class Sandbox implements AutoCloseable {
         throw new IOException("No free port was found for the sandbox at " + host, last);
     }
 
-    Path folder() {
-        return folder;
-    }
-
     public String node() {
         return production.node();
     }
@@ -194,10 +190,6 @@ final class Sandbox implements AutoCloseable {
 
     public ReadOnlyView view() {
         return view;
-    }
-
-    RaftHost raft() {
-        return raft;
     }
 
     /** Whom it dials, as a rehearsal. */

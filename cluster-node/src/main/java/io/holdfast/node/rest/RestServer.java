@@ -89,34 +89,8 @@ public final class RestServer implements AutoCloseable {
                 portals);
     }
 
-    /** Starts the server at a host and a port, 0 for any free one. */
-    public static RestServer start(String host, int port, TlsMaterial tls, CoreApi api)
-            throws IOException {
-        return start(
-                host,
-                port,
-                tls,
-                api,
-                (who, kind, what) -> {},
-                (deed, origin) -> {},
-                InstantSource.system());
-    }
-
-    /** The same; {@code clock} judges when operators signed. */
+    /** Starts the server; port 0 means any free port. {@code clock} checks the time of operators' signatures. */
     public static RestServer start(
-            String host,
-            int port,
-            TlsMaterial tls,
-            CoreApi api,
-            Alarms alarms,
-            Audit audit,
-            InstantSource clock)
-            throws IOException {
-        return start(host, port, tls, api, alarms, audit, clock, Portals.NONE);
-    }
-
-    /** The same, and portals are served. */
-    static RestServer start(
             String host,
             int port,
             TlsMaterial tls,

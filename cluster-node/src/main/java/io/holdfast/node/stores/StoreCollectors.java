@@ -85,10 +85,6 @@ public final class StoreCollectors {
      * @param name the address that identifiers have for it there: its own, or its pool's
      */
     public record Store(DeviceResource device, Site site, Endpoint endpoint, Endpoint name) {
-        /** One that is in no pool. */
-        public Store(DeviceResource device, Site site, Endpoint endpoint) {
-            this(device, site, endpoint, endpoint);
-        }
 
         /** What its marks and sweeps are recorded under, with its site. */
         public Endpoint recorded() {

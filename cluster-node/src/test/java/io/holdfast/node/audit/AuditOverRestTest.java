@@ -17,6 +17,7 @@ import io.holdfast.node.client.RestClient;
 import io.holdfast.node.init.ClusterFiles;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.rest.FakeNodeApi;
+import io.holdfast.node.rest.Portals;
 import io.holdfast.node.rest.RestServer;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.rest.TlsIdentity;
@@ -118,7 +119,8 @@ class AuditOverRestTest {
                         Audited.around(api, node.spool, node::state),
                         (_, _, _) -> {},
                         node.spool,
-                        InstantSource.system());
+                        InstantSource.system(),
+                        Portals.NONE);
         open.add(server);
         return Endpoint.of("127.0.0.1", server.port());
     }

@@ -202,7 +202,7 @@ class ClerkTest {
     @Test
     void nothingEntersWhileASiteHandsOver() {
         l1.did("early", 1);
-        cluster.apply(cluster.state.epoch(), new Command.SwitchPrepare(Site.DR, "", "ada"));
+        cluster.apply(cluster.state.epoch(), new Command.SwitchPrepare(Site.DR, "", "ada", 0));
         cluster.settle();
         assertThat(cluster.index).isEqualTo(2);
         cluster.apply(cluster.state.epoch(), new Command.SwitchAbort(""));

@@ -25,6 +25,7 @@ import io.holdfast.node.init.RecordedKey;
 import io.holdfast.node.init.SeedFile;
 import io.holdfast.node.record.TestCluster;
 import io.holdfast.node.rest.FakeNodeApi;
+import io.holdfast.node.rest.Portals;
 import io.holdfast.node.rest.RestServer;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
@@ -111,7 +112,11 @@ class CommandTest {
                             "127.0.0.1",
                             0,
                             TlsMaterial.load(cluster.resolve("nodes/" + node + "/identity")),
-                            node.equals("l1") ? LOCAL : DR);
+                            node.equals("l1") ? LOCAL : DR,
+                            (_, _, _) -> {},
+                            (_, _) -> {},
+                            InstantSource.system(),
+                            Portals.NONE);
             SERVERS.add(server);
             text =
                     text.replace(

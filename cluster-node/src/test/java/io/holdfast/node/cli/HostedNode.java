@@ -11,6 +11,7 @@ import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.init.OperatorFolder;
 import io.holdfast.node.init.SeedFile;
 import io.holdfast.node.rest.FakeNodeApi;
+import io.holdfast.node.rest.Portals;
 import io.holdfast.node.rest.RestServer;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
@@ -20,6 +21,7 @@ import java.io.StringWriter;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 
 /** A fake node of a cluster acme behind real TLS, and its operator's folder in memory. */
@@ -50,7 +52,11 @@ public final class HostedNode implements AutoCloseable {
                         "127.0.0.1",
                         0,
                         TlsMaterial.load(cluster.resolve("nodes/l1/identity")),
-                        api);
+                        api,
+                        (_, _, _) -> {},
+                        (_, _) -> {},
+                        InstantSource.system(),
+                        Portals.NONE);
         SeedFile.read(cluster.resolve("resources.json"))
                 .forEach(r -> api.resources.add(ResourceView.of(r, 1)));
         OperatorContext first = OperatorContext.read(ClusterFiles.context(cluster));

@@ -47,7 +47,8 @@ class MbrBootTest {
                 3456,
                 "127.10.11.45",
                 "127.50.4.4",
-                "0 1 * * *");
+                "0 1 * * *",
+                Optional.empty());
     }
 
     private MbrBoot at(String... hosts) {

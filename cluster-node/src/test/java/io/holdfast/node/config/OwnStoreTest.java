@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -40,7 +41,8 @@ class OwnStoreTest {
                         3456,
                         "127.10.11.45",
                         "127.50.4.4",
-                        "0 1 * * *");
+                        "0 1 * * *",
+                        Optional.empty());
         new ClusterInit(InstantSource.system(), new SecureRandom())
                 .create(temp.resolve("c"), plan, "ada", "correct horse".toCharArray());
         config = NodeConfig.load(temp.resolve("c/nodes/d1/node.yml"));

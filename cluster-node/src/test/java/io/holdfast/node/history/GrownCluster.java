@@ -347,6 +347,7 @@ public final class GrownCluster {
                                 List.of(),
                                 Overwrite.REFUSE,
                                 false,
+                                false,
                                 null,
                                 id),
                         "restore",

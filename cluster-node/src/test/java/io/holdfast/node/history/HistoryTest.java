@@ -387,6 +387,7 @@ class HistoryTest {
                                     List.of(),
                                     Overwrite.REFUSE,
                                     dryRun,
+                                    false,
                                     null,
                                     TestCluster.jobId(dryRun ? 3 : 4)),
                             "restore",
@@ -501,6 +502,7 @@ class HistoryTest {
                         null,
                         List.of(),
                         Overwrite.REFUSE,
+                        false,
                         false,
                         null,
                         TestCluster.jobId(number));

@@ -68,6 +68,7 @@ class JobRowsTest {
                         List.of(),
                         Overwrite.REFUSE,
                         true,
+                        false,
                         null,
                         TestCluster.jobId(2));
         JobRecord job =

@@ -54,7 +54,8 @@ class ClusterInitTest {
                 3456,
                 "127.10.11.45",
                 "127.50.4.4",
-                "0 1 * * *");
+                "0 1 * * *",
+                Optional.empty());
     }
 
     private static ClusterInit init() {
@@ -244,7 +245,8 @@ class ClusterInitTest {
                         3456,
                         "no host",
                         "127.50.4.4",
-                        "0 1 * * *");
+                        "0 1 * * *",
+                        Optional.empty());
         assertThatThrownBy(() -> init().create(folder, bad, "ada", "correct horse".toCharArray()))
                 .isInstanceOf(FormatException.class);
         assertThat(folder).doesNotExist();
@@ -262,7 +264,8 @@ class ClusterInitTest {
                                 2,
                                 "1.1.1.1",
                                 "1.1.1.2",
-                                "0 1 * * *"))
+                                "0 1 * * *",
+                                Optional.empty()))
                 .hasMessageContaining("3 hosts for profile p2");
     }
 }

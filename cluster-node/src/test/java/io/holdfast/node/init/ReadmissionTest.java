@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -43,7 +44,8 @@ class ReadmissionTest {
                         3456,
                         "127.10.11.45",
                         "127.50.4.4",
-                        "0 1 * * *");
+                        "0 1 * * *",
+                        Optional.empty());
         new ClusterInit(InstantSource.system(), new SecureRandom())
                 .create(folder, plan, "ada", "correct horse".toCharArray());
         config = NodeConfig.load(folder.resolve("nodes/d1/node.yml"));

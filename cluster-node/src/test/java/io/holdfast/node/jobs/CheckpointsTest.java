@@ -44,7 +44,7 @@ class CheckpointsTest {
     void aBackupGoesOnWhenTheMoveIsTakenBack() {
         TestCluster cluster = TestCluster.create();
         JobRecord job = cluster.backup(TestCluster.CRIT, 1);
-        cluster.apply(new Command.SwitchPrepare(Site.DR, "tidy", "ada"));
+        cluster.apply(new Command.SwitchPrepare(Site.DR, "tidy", "ada", 0));
         String message = Checkpoints.message(job, cluster.state().draining());
         assertThat(message)
                 .isEqualTo("Checkpointed by the switchover to dr; what it had stored is kept");
@@ -135,6 +135,7 @@ class CheckpointsTest {
                         null,
                         List.of(),
                         Overwrite.REFUSE,
+                        false,
                         false,
                         null,
                         TestCluster.jobId(2));

@@ -84,6 +84,7 @@ class JobPlannerTest {
                         include,
                         overwrite,
                         false,
+                        false,
                         null,
                         TestCluster.jobId(2));
         return cluster.open(job, "restore", target, "");

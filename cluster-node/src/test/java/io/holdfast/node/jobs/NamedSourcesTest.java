@@ -66,6 +66,7 @@ class NamedSourcesTest {
                         List.of(include),
                         Overwrite.REFUSE,
                         false,
+                        false,
                         null,
                         TestCluster.jobId(++jobs));
         return cluster.open(job, "restore", TestCluster.CRIT, "");

@@ -54,6 +54,7 @@ class RecoveryTimeTest {
                         List.of(),
                         Overwrite.ALWAYS,
                         false,
+                        false,
                         null,
                         TestCluster.jobId(number));
         JobRecord open = cluster.open(job, "restore", onto, "");

@@ -260,6 +260,7 @@ class ShrinkageTest {
                                 List.of(),
                                 Overwrite.REFUSE,
                                 false,
+                                false,
                                 null,
                                 TestCluster.jobId(3)),
                         "restore",

@@ -2,6 +2,7 @@ package io.holdfast.node.lifetime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.chunk.gc.RetentionPlan;
 import io.holdfast.chunk.gc.SiteRetentionPlan;
 import io.holdfast.chunk.gc.SiteRetentionPlan.Piece;
 import io.holdfast.node.record.TestCluster;
@@ -48,7 +49,8 @@ class LifetimesTest {
                             false,
                             true,
                             true,
-                            Set.of()));
+                            Set.of(),
+                            RetentionPlan.Counting.PLAIN));
         }
         return pieces;
     }

@@ -18,6 +18,7 @@ import com.sun.net.httpserver.HttpsServer;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.pki.Credentials;
 import io.holdfast.agent.pki.Pem;
+import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.standard.Json;
 import java.io.IOException;
@@ -66,7 +67,9 @@ public final class MockProvider implements AutoCloseable {
         server =
                 HttpsServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         server.setHttpsConfigurator(
-                new HttpsConfigurator(TlsMaterial.of(own, InstantSource.system()).sslContext()));
+                new HttpsConfigurator(
+                        TlsMaterial.of(own, InstantSource.system())
+                                .sslContext(PeerIdentity.PRODUCTION)));
         issuer = "https://127.0.0.1:" + server.getAddress().getPort() + "/it";
         String discovery =
                 Json.strings(

@@ -160,7 +160,14 @@ public final class RealSites implements AutoCloseable {
                 own(
                         new CollectorService(
                                 store,
-                                own(new Verifier(store, new Mender(store, (_, _) -> {}), Set::of)),
+                                own(
+                                        new Verifier(
+                                                store,
+                                                new Mender(
+                                                        store,
+                                                        (_, _) -> {},
+                                                        _ -> Mender.Budget.unlimited(store)),
+                                                Set::of)),
                                 storage,
                                 guard,
                                 TestCluster.CLUSTER,

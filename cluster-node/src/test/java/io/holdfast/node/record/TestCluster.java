@@ -316,7 +316,7 @@ public final class TestCluster {
     /** The same, in these words of an operator. */
     public TestCluster switchover(Epoch epoch, String reason) {
         state.unprotectedPieces().forEach(j -> apply(new Command.ProtectedMark(j.id())));
-        apply(new Command.SwitchPrepare(epoch.site(), "home", "ada"));
+        apply(new Command.SwitchPrepare(epoch.site(), "home", "ada", 0));
         return apply(
                 epoch,
                 new Command.EpochChange(

@@ -65,7 +65,8 @@ class ConnectionsTest {
                 new FakeNodeApi("l1", "ACTIVE", true),
                 (subject, kind, _) -> alarms.add(kind + " " + subject),
                 (_, _) -> {},
-                InstantSource.system());
+                InstantSource.system(),
+                Portals.NONE);
     }
 
     @Test
@@ -103,7 +104,7 @@ class ConnectionsTest {
     }
 
     private boolean isReadWithTheHandshake(TlsMaterial peer) {
-        SSLEngine engine = peer.sslContext().createSSLEngine();
+        SSLEngine engine = peer.sslContext(PeerIdentity.PRODUCTION).createSSLEngine();
         engine.setUseClientMode(true);
         EmbeddedChannel client = new EmbeddedChannel(new SslHandler(engine));
         EmbeddedChannel server = stranger(new Connections((_, _, _) -> {}));
@@ -170,7 +171,7 @@ class ConnectionsTest {
     }
 
     private EmbeddedChannel stranger(Connections connections, String address) {
-        SSLEngine engine = node.sslContext().createSSLEngine();
+        SSLEngine engine = node.sslContext(PeerIdentity.PRODUCTION).createSSLEngine();
         engine.setUseClientMode(false);
         engine.setNeedClientAuth(true);
         EmbeddedChannel channel = listener.accept(address, new SslHandler(engine));

@@ -7,6 +7,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -30,7 +31,11 @@ class RestBoundsTest {
                                 "127.0.0.1",
                                 0,
                                 pki.of("node", "l1"),
-                                Apis.answering(this::answer));
+                                Apis.answering(this::answer),
+                                (_, _, _) -> {},
+                                (_, _) -> {},
+                                InstantSource.system(),
+                                Portals.NONE);
                 HttpClient vera = TlsIdentity.pool(pki.operator("vera", "viewer"));
                 HttpClient ada = TlsIdentity.pool(pki.operator("ada", "administrator"))) {
             String api = "https://127.0.0.1:" + server.port() + "/api/v1/";

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.HoldView;
@@ -62,7 +63,8 @@ class RestTest {
                         NODE,
                         (subject, kind, message) -> ALARMS.add(kind + " " + subject),
                         (_, _) -> {},
-                        InstantSource.system());
+                        InstantSource.system(),
+                        Portals.NONE);
         operator = client(PKI.of("operator", "ada"));
     }
 
@@ -400,7 +402,7 @@ class RestTest {
     @Test
     void aLostAnswerIsUnknownForAWriteAndUnavailableForARead() throws Exception {
         TlsMaterial tls = PKI.of("operator", "ada");
-        SSLContext context = PKI.of("node", "l1").sslContext();
+        SSLContext context = PKI.of("node", "l1").sslContext(PeerIdentity.PRODUCTION);
         try (ServerSocket socket =
                 context.getServerSocketFactory()
                         .createServerSocket(0, 10, InetAddress.getByName("127.0.0.1"))) {
@@ -433,7 +435,15 @@ class RestTest {
     @Test
     void aTakenPortIsNamed() {
         assertThatThrownBy(() ->
-                        RestServer.start("127.0.0.1", server.port(), PKI.of("node", "l1"), NODE))
+                        RestServer.start(
+                                "127.0.0.1",
+                                server.port(),
+                                PKI.of("node", "l1"),
+                                NODE,
+                                (_, _, _) -> {},
+                                (_, _) -> {},
+                                InstantSource.system(),
+                                Portals.NONE))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("127.0.0.1:" + server.port())
                 .hasMessageContaining("listen.rest");

@@ -51,8 +51,26 @@ class SignedRequestTest {
     @BeforeAll
     static void start() throws IOException {
         pool = TestPki.patient(D1);
-        l1 = RestServer.start("127.0.0.1", 0, PKI.of("node", "l1"), LEADER);
-        d1 = RestServer.start("127.0.0.1", 0, D1, client(pool, D1, l1));
+        l1 =
+                RestServer.start(
+                        "127.0.0.1",
+                        0,
+                        PKI.of("node", "l1"),
+                        LEADER,
+                        (_, _, _) -> {},
+                        (_, _) -> {},
+                        InstantSource.system(),
+                        Portals.NONE);
+        d1 =
+                RestServer.start(
+                        "127.0.0.1",
+                        0,
+                        D1,
+                        client(pool, D1, l1),
+                        (_, _, _) -> {},
+                        (_, _) -> {},
+                        InstantSource.system(),
+                        Portals.NONE);
     }
 
     @AfterAll

@@ -2,6 +2,7 @@ package io.holdfast.node.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.api.PeopleApi;
 import io.holdfast.node.cli.HoldfastCommand;
@@ -122,7 +123,7 @@ class PeopleTest {
                 HttpClient.newBuilder()
                         .sslContext(
                                 TlsMaterial.load(folder.resolve("c/operator/identity"))
-                                        .sslContext())
+                                        .sslContext(PeerIdentity.PRODUCTION))
                         .version(HttpClient.Version.HTTP_1_1)
                         .build()) {
             http = client;

@@ -88,7 +88,8 @@ public final class ServedCluster implements AutoCloseable {
                                         STORAGE,
                                         DEVICE,
                                         "127.77.5.45",
-                                        "0 1 * * *"),
+                                        "0 1 * * *",
+                                        Optional.empty()),
                                 "ada",
                                 "correct horse".toCharArray());
         pki = new TestPki(mbr.cluster());

@@ -78,7 +78,8 @@ class CertificatesTest {
                                 3456,
                                 "127.10.11.45",
                                 "127.50.4.4",
-                                "0 1 * * *"),
+                                "0 1 * * *",
+                                Optional.empty()),
                         "ada",
                         PASSPHRASE);
         Path file = folder.resolve("nodes/l1/node.yml");

@@ -189,7 +189,7 @@ class SiteActionsTest {
                 NEXT,
                 actions.newestTail().materialize(),
                 actions.newestTail()
-                        .fork(SECOND, NEXT, ChangeKind.FORCED, "failover: fire", "ada"));
+                        .fork(SECOND, NEXT, ChangeKind.FORCED, "failover: fire", "ada", 0));
         assertThat(actions.newestTail().lineage()).isEqualTo(NEXT);
         actions.closeLineages(new UUID(1, 1));
         assertThat(actions.newestTail().lineage()).isEqualTo(NEXT);
@@ -206,7 +206,7 @@ class SiteActionsTest {
         seed(
                 NEXT,
                 left.materialize(),
-                left.fork(SECOND, NEXT, ChangeKind.FORCED, "failover: fire", "ada"));
+                left.fork(SECOND, NEXT, ChangeKind.FORCED, "failover: fire", "ada", 0));
         actions.closeLineages(TestCluster.LOCAL_LINEAGE);
         Epoch third = new Epoch(3, Site.LOCAL);
         new RoleFile("STANDBY", third, TestCluster.LOCAL_LINEAGE).write(temp.resolve("role.json"));

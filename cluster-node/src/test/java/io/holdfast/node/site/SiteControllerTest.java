@@ -285,7 +285,7 @@ class SiteControllerTest {
         local.state = cluster.state();
         local.checkpoint =
                 job -> {
-                    cluster.apply(new Command.SwitchPrepare(Site.DR, "tidy", "ada"));
+                    cluster.apply(new Command.SwitchPrepare(Site.DR, "tidy", "ada", 0));
                     cluster.end(job, JobState.CHECKPOINTED, "Checkpointed");
                     local.state = cluster.state();
                 };

@@ -167,6 +167,7 @@ class ViewsTest {
                                 List.of(),
                                 Overwrite.REFUSE,
                                 false,
+                                false,
                                 null,
                                 TestCluster.jobId(2)),
                         "restore",

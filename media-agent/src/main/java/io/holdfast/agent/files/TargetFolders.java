@@ -41,19 +41,14 @@ final class TargetFolders extends OpenFolders {
     }
 
     /**
-     * Opens the folder that is to be the target, step by step, and makes what is missing of it. On the
-     * way it follows only {@link Symlinks} that no other user can have put there.
+     * Opens the target folder step by step, following only {@link Symlinks} that no other user can have put there.
      *
      * @param path absolute
-     * @param makes whether what is missing is made; else that fails with ENOENT
+     * @param makes whether missing folders are created; else that fails with ENOENT
+     * @param route records where the path leads, also when its end is missing
      * @return its descriptor; the caller closes it
      * @throws JobFailed when somebody else's symlink is on the way
      */
-    static int openTarget(byte[] path, boolean makes) throws IOException {
-        return openTarget(path, makes, new TargetRoute());
-    }
-
-    /** The same, and tells {@code route} where the path leads, also when its end is missing. */
     static int openTarget(byte[] path, boolean makes, TargetRoute route) throws IOException {
         PathWalk walk = new PathWalk(path);
         Deque<byte[]> names = walk.names();

@@ -24,15 +24,6 @@ final class ChunkIdSet {
         return true;
     }
 
-    synchronized void clear() {
-        Arrays.fill(slots, (byte) 0);
-        size = 0;
-    }
-
-    synchronized int size() {
-        return size;
-    }
-
     private void grow() {
         int next = capacity * 2;
         byte[] larger = new byte[Math.multiplyExact(next, ChunkId.BYTES)];

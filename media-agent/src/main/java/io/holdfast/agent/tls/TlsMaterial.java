@@ -215,15 +215,7 @@ public final class TlsMaterial {
         return verifier;
     }
 
-    /**
-     * For users of the JDK's TLS: own key, and peers of the same cluster in any role but {@code
-     * rehearsal}. Host names are not compared; identities are.
-     */
-    public SSLContext sslContext() {
-        return sslContext(PeerIdentity.PRODUCTION);
-    }
-
-    /** The same, for peers of these roles only. */
+    /** A JDK TLS context that accepts this cluster's peers in these roles. It compares identities, not host names. */
     public SSLContext sslContext(Set<String> roles) {
         try {
             SSLContext context = SSLContext.getInstance("TLSv1.3");

@@ -90,7 +90,9 @@ class SourcesTest {
     @Test
     void aVeryDeepTreeTakesLittleMemory() throws Exception {
         byte[] name = "n".repeat(250).getBytes(StandardCharsets.US_ASCII);
-        int top = TargetFolders.openTarget(PathBytes.of(source.resolve("etc")), false);
+        int top =
+                TargetFolders.openTarget(
+                        PathBytes.of(source.resolve("etc")), false, new TargetRoute());
         int at = top;
         for (int i = 0; i < RestoreJob.MAX_DEPTH; i++) {
             Posix.mkdirat(at, name, 0700);

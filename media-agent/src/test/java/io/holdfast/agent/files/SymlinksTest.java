@@ -44,7 +44,8 @@ class SymlinksTest {
         assertThatThrownBy(() -> backUp(path))
                 .isInstanceOf(JobFailed.class)
                 .hasMessageContaining("which a user can change");
-        assertThatThrownBy(() -> TargetFolders.openTarget(PathBytes.of(path), true))
+        assertThatThrownBy(
+                        () -> TargetFolders.openTarget(PathBytes.of(path), true, new TargetRoute()))
                 .isInstanceOf(JobFailed.class)
                 .hasMessageContaining("leads through the symlink");
     }
@@ -83,7 +84,7 @@ class SymlinksTest {
                         Files.createDirectory(dir.resolve("shared")), "unix:mode", 01777);
         Path link = Files.createSymbolicLink(shared.resolve("data"), secret);
         assertThat(backUp(link)).isOne();
-        Posix.close(TargetFolders.openTarget(PathBytes.of(link), false));
+        Posix.close(TargetFolders.openTarget(PathBytes.of(link), false, new TargetRoute()));
     }
 
     @Test

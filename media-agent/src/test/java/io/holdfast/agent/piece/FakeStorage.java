@@ -7,6 +7,7 @@ import io.holdfast.chunk.memory.MemoryChunkStore;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -22,7 +23,7 @@ public final class FakeStorage implements JobStorage {
     public Runnable beforePut = () -> {};
     public Runnable beforeDurable = () -> {};
     private UUID client = UUID.randomUUID();
-    private ClientView view = new ClientView(store.frames(client), List.of());
+    private ClientView view = new ClientView(store.frames(client), List.of(), Optional.empty());
     public Step beforeRead = () -> {};
 
     /** Something that a test does. */
@@ -38,7 +39,7 @@ public final class FakeStorage implements JobStorage {
     /** A new session of a client. */
     public synchronized FakeStorage begin(UUID of) {
         client = of;
-        view = new ClientView(store.frames(UUID.randomUUID()), List.of());
+        view = new ClientView(store.frames(UUID.randomUUID()), List.of(), Optional.empty());
         return this;
     }
 

@@ -151,7 +151,7 @@ class DerTest {
     void andInAHandshakeOfTheJdk() throws Exception {
         try (SSLServerSocket port =
                 (SSLServerSocket)
-                        NODE.sslContext()
+                        NODE.sslContext(PeerIdentity.PRODUCTION)
                                 .getServerSocketFactory()
                                 .createServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port.setNeedClientAuth(true);
@@ -179,7 +179,10 @@ class DerTest {
                         new LazyX509Certificate(signedWith(algorithm(64))));
         TlsMaterial thief =
                 TlsMaterial.of(new Credentials(EVIL.root(), chain, EVIL.key()), EVIL.clock());
-        try (var socket = thief.sslContext().getSocketFactory().createSocket("127.0.0.1", port)) {
+        try (var socket =
+                thief.sslContext(PeerIdentity.PRODUCTION)
+                        .getSocketFactory()
+                        .createSocket("127.0.0.1", port)) {
             return socket.getInputStream().read();
         }
     }

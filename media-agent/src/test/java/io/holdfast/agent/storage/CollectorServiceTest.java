@@ -79,7 +79,10 @@ class CollectorServiceTest {
         TlsMaterial tls = PKI.member(PeerIdentity.STORAGE, "s1");
         EpochGuard guard = EpochGuard.create(folder.resolve("epoch"), ONE);
         Verifier verifier =
-                new Verifier(store, new Mender(store, (_, _) -> {}), () -> Set.copyOf(pieces));
+                new Verifier(
+                        store,
+                        new Mender(store, (_, _) -> {}, _ -> Mender.Budget.unlimited(store)),
+                        () -> Set.copyOf(pieces));
         open.add(verifier);
         StorageService storage =
                 new StorageService(store, guard, tls, Set::of, StorageLimits.DEFAULT, NOBODY_TOLD);

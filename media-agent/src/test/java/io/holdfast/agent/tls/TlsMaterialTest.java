@@ -123,7 +123,7 @@ class TlsMaterialTest {
     private static String shake(TlsMaterial server, TlsMaterial client) throws Exception {
         try (SSLServerSocket listening =
                 (SSLServerSocket)
-                        server.sslContext()
+                        server.sslContext(PeerIdentity.PRODUCTION)
                                 .getServerSocketFactory()
                                 .createServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             listening.setNeedClientAuth(true);
@@ -139,7 +139,7 @@ class TlsMaterialTest {
                     });
             try (SSLSocket socket =
                     (SSLSocket)
-                            client.sslContext()
+                            client.sslContext(PeerIdentity.PRODUCTION)
                                     .getSocketFactory()
                                     .createSocket(
                                             InetAddress.getLoopbackAddress(),

@@ -55,28 +55,4 @@ public record RaftSettings(
                             + "; expected at least 50 ms, and the first below the second");
         }
     }
-
-    /** The same with other limits of log and snapshots. */
-    public RaftSettings withSnapshots(long entries, long preserved) {
-        return new RaftSettings(
-                electionMin,
-                electionMax,
-                submitTimeout,
-                entries,
-                preserved,
-                segmentBytes,
-                freeSpaceMinBytes);
-    }
-
-    /** The same with another submit timeout. */
-    public RaftSettings withSubmitTimeout(Duration timeout) {
-        return new RaftSettings(
-                electionMin,
-                electionMax,
-                timeout,
-                snapshotEntries,
-                preservedEntries,
-                segmentBytes,
-                freeSpaceMinBytes);
-    }
 }

@@ -166,12 +166,7 @@ public sealed interface Command {
      * @param limitMillis see {@link Draining}
      */
     record SwitchPrepare(Site target, String reason, String operator, long limitMillis)
-            implements Command {
-        /** One that does not say how long it may take. */
-        public SwitchPrepare(Site target, String reason, String operator) {
-            this(target, reason, operator, 0);
-        }
-    }
+            implements Command {}
 
     /** A planned switchover is given up, in the same epoch. */
     record SwitchAbort(String reason) implements Command {}

@@ -256,13 +256,7 @@ public final class Tail {
         return base.with(entries);
     }
 
-    /** The change of epoch that forks a new lineage off the end of this tail. */
-    public Command.EpochChange fork(
-            Epoch epoch, UUID newLineage, ChangeKind kind, String reason, String operator) {
-        return fork(epoch, newLineage, kind, reason, operator, 0);
-    }
-
-    /** The same, for a site that was heard last at this time, epoch microseconds; 0 for none. */
+    /** The epoch change that forks a new lineage off this tail. The other site was heard last at this time, epoch microseconds; 0 for none. */
     public Command.EpochChange fork(
             Epoch epoch,
             UUID newLineage,

@@ -242,7 +242,11 @@ class PoolBadLuckTest {
 
     private Verifier.Progress verify(String node) throws InterruptedException {
         TestPool.Member member = pool.at(node);
-        Mender mender = new Mender(member.store, member.leveller.sources());
+        Mender mender =
+                new Mender(
+                        member.store,
+                        member.leveller.sources(),
+                        _ -> Mender.Budget.unlimited(member.store));
         try (Verifier verifier = new Verifier(member.store, mender, member.leveller::expected)) {
             UUID run = UUID.randomUUID();
             Verifier.Progress now;

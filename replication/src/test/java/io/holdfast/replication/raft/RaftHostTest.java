@@ -59,7 +59,8 @@ class RaftHostTest {
     private static final UUID LINEAGE1 = LineageSpec.idOf(TestNode.CLUSTER, E1);
     private static final UUID LINEAGE2 = LineageSpec.idOf(TestNode.CLUSTER, E2);
     private static final UUID LINEAGE3 = LineageSpec.idOf(TestNode.CLUSTER, E3);
-    private static final RaftSettings SMALL_LOG = RaftSettings.LOOPBACK.withSnapshots(20, 5);
+    private static final RaftSettings SMALL_LOG =
+            tuned(RaftSettings.LOOPBACK, RaftSettings.LOOPBACK.submitTimeout(), 20, 5);
 
     /** Only whole files of a log are removed: small ones show it. */
     private static final RaftSettings SMALL_FILES =
@@ -277,7 +278,12 @@ class RaftHostTest {
                 Seed.of(
                         seed,
                         tail.fork(
-                                E2, LINEAGE2, ChangeKind.FORCED, "failover: site lost", "alice")));
+                                E2,
+                                LINEAGE2,
+                                ChangeKind.FORCED,
+                                "failover: site lost",
+                                "alice",
+                                0)));
         assertThat(d1.state(LINEAGE2).epoch()).isEqualTo(E2);
         assertThat(d1.state(LINEAGE2).job(Samples.id(20)).orElseThrow().isProtected()).isTrue();
         assertThat(d1.state(LINEAGE2).lossLedger())
@@ -295,7 +301,8 @@ class RaftHostTest {
                                                 LINEAGE2,
                                                 ChangeKind.FORCED,
                                                 "again",
-                                                "alice"))))
+                                                "alice",
+                                                0))))
                 .isInstanceOf(RefusedException.class);
 
         // local returns: Raft lets it write into its own past, epochs do not
@@ -362,7 +369,7 @@ class RaftHostTest {
         for (int recoveredJob : List.of(21, 22, 30)) {
             write(d1, LINEAGE2, E2, new Command.ProtectedMark(Samples.id(recoveredJob)));
         }
-        Command.SwitchPrepare goHome = new Command.SwitchPrepare(Site.LOCAL, "home", "a");
+        Command.SwitchPrepare goHome = new Command.SwitchPrepare(Site.LOCAL, "home", "a", 0);
         assertThat(write(d1, LINEAGE2, E2, goHome).reply()).isInstanceOf(Reply.Refused.class);
         write(d1, LINEAGE2, E2, new Command.ReportSigned(LINEAGE1, "alice", "seen"));
         Written home = write(d1, LINEAGE2, E2, goHome);
@@ -397,7 +404,7 @@ class RaftHostTest {
                 LINEAGE3,
                 Seed.of(
                         homeState,
-                        drained.fork(E3, LINEAGE3, ChangeKind.PLANNED, "switchover", "alice")));
+                        drained.fork(E3, LINEAGE3, ChangeKind.PLANNED, "switchover", "alice", 0)));
         l1.ask(d1).closeLineage(LINEAGE2, E3, "switchover");
         l1.ask(d1).openLineage(third, E3, true);
         caughtUp(d1, l1, LINEAGE3);
@@ -764,7 +771,13 @@ class RaftHostTest {
     }
 
     private void failingLog(InTheWay inTheWay, String said, String next) throws Exception {
-        TestNode l1 = alone(SMALL_FILES.withSubmitTimeout(Duration.ofSeconds(2)));
+        TestNode l1 =
+                alone(
+                        tuned(
+                                SMALL_FILES,
+                                Duration.ofSeconds(2),
+                                SMALL_FILES.snapshotEntries(),
+                                SMALL_FILES.preservedEntries()));
         List<Path> put = new ArrayList<>();
         for (long i = l1.host.lastIndex(LINEAGE1) + 1; i < 200; i++) {
             Path path = logOf(l1).resolve("log_inprogress_" + i);
@@ -929,5 +942,20 @@ class RaftHostTest {
                                 s -> {}))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(l1.raft.toString());
+    }
+
+    private static RaftSettings tuned(
+            RaftSettings base,
+            Duration submitTimeout,
+            long snapshotEntries,
+            long preservedEntries) {
+        return new RaftSettings(
+                base.electionMin(),
+                base.electionMax(),
+                submitTimeout,
+                snapshotEntries,
+                preservedEntries,
+                base.segmentBytes(),
+                base.freeSpaceMinBytes());
     }
 }

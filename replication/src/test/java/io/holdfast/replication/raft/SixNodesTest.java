@@ -173,7 +173,8 @@ class SixNodesTest {
                                         LINEAGE2,
                                         ChangeKind.FORCED,
                                         "failover: site lost",
-                                        "alice")));
+                                        "alice",
+                                        0)));
         Written atDr = write(dr.get(2), LINEAGE2, E2, Samples.opened(21));
         assertThat(atDr.requireDone()).isZero();
         for (TestNode d : dr) {

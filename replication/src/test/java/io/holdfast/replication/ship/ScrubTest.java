@@ -72,7 +72,7 @@ class ScrubTest {
     private Scrub scrub() {
         return new Scrub(
                         here,
-                        new Mender(here, this::fetch),
+                        new Mender(here, this::fetch, _ -> Mender.Budget.unlimited(here)),
                         () -> Optional.of(Set.of(header)),
                         folder.resolve("marks"),
                         FAST,
@@ -189,7 +189,14 @@ class ScrubTest {
         Scrub.Options paid = FAST.onceIn(Duration.ofDays(90));
         Path marks = folder.resolve("paid");
         InstantSource clock = () -> Instant.now().plus(Duration.ofDays(1));
-        scrub = new Scrub(here, new Mender(here, this::fetch), Optional::empty, marks, paid, clock);
+        scrub =
+                new Scrub(
+                        here,
+                        new Mender(here, this::fetch, _ -> Mender.Budget.unlimited(here)),
+                        Optional::empty,
+                        marks,
+                        paid,
+                        clock);
         scrub.start();
         await(() -> scrub.report().through().isAfter(Instant.EPOCH));
         scrub.close();
@@ -211,7 +218,7 @@ class ScrubTest {
         scrub =
                 new Scrub(
                                 here,
-                                new Mender(here, this::fetch),
+                                new Mender(here, this::fetch, _ -> Mender.Budget.unlimited(here)),
                                 () -> Optional.of(Set.of(header)),
                                 folder.resolve("marks"),
                                 FAST,

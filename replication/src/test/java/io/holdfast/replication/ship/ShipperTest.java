@@ -753,7 +753,8 @@ class ShipperTest {
                     }
                 };
 
-        assertThat(new Mender(local, other).complete(header)).isEmpty();
+        assertThat(new Mender(local, other, _ -> Mender.Budget.unlimited(local)).complete(header))
+                .isEmpty();
         assertThat(local.holds(header)).isTrue();
     }
 

@@ -217,7 +217,7 @@ class ClusterStateProperties {
                                 };
                         case 10 ->
                                 random.nextBoolean()
-                                        ? new Command.SwitchPrepare(Site.DR, "r", "o")
+                                        ? new Command.SwitchPrepare(Site.DR, "r", "o", 0)
                                         : new Command.SwitchAbort("r");
                         default -> {
                             if (random.nextInt(4) == 0) {

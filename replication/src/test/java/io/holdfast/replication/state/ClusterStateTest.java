@@ -276,7 +276,7 @@ class ClusterStateTest {
         epoch = SECOND;
         refused(new Command.AuditNote("a", "b", ""), Reply.Code.FUTURE_EPOCH);
         epoch = FIRST;
-        done(new Command.SwitchPrepare(Site.DR, "r", "o"));
+        done(new Command.SwitchPrepare(Site.DR, "r", "o", 0));
         done(switchover(SECOND, id(3)));
         refused(new Command.AuditNote("a", "b", ""), Reply.Code.STALE_EPOCH);
         refused(
@@ -322,8 +322,8 @@ class ClusterStateTest {
     @Test
     void drainingOpensNoJob() {
         done(opened(20));
-        refused(new Command.SwitchPrepare(Site.LOCAL, "x", "alice"), Reply.Code.CONFLICT);
-        done(new Command.SwitchPrepare(Site.DR, "maintenance", "alice"));
+        refused(new Command.SwitchPrepare(Site.LOCAL, "x", "alice", 0), Reply.Code.CONFLICT);
+        done(new Command.SwitchPrepare(Site.DR, "maintenance", "alice", 0));
         refused(opened(21), Reply.Code.DRAINING);
         done(completed(20));
         done(new Command.SwitchAbort("timeout"));
@@ -363,7 +363,7 @@ class ClusterStateTest {
     @Test
     void aPlannedMoveTakesCheckpointsAlong() {
         done(opened(20));
-        done(new Command.SwitchPrepare(Site.DR, "maintenance", "alice"));
+        done(new Command.SwitchPrepare(Site.DR, "maintenance", "alice", 0));
         done(Samples.checkpointed(20));
         done(switchover(SECOND, id(3)));
         plant(state, SECOND, id(3));
@@ -528,7 +528,7 @@ class ClusterStateTest {
         done(opened(20));
         done(completed(20));
         done(new Command.ProtectedMark(id(20)));
-        done(new Command.SwitchPrepare(Site.DR, "maintenance", "alice"));
+        done(new Command.SwitchPrepare(Site.DR, "maintenance", "alice", 0));
         done(switchover(SECOND, id(3)));
         assertThat(state.draining()).isEmpty();
         plant(state, SECOND, id(3));
@@ -541,11 +541,11 @@ class ClusterStateTest {
     @Test
     void aPlannedMoveIsRefusedWhenItsDrainDoesNotStandAnyMore() {
         refused(switchover(SECOND, id(3)), Reply.Code.CONFLICT);
-        done(new Command.SwitchPrepare(Site.DR, "r", "o"));
+        done(new Command.SwitchPrepare(Site.DR, "r", "o", 0));
         done(new Command.SwitchAbort("its leader is gone"));
         refused(switchover(SECOND, id(3)), Reply.Code.CONFLICT);
         done(opened(20));
-        done(new Command.SwitchPrepare(Site.DR, "once more", "o"));
+        done(new Command.SwitchPrepare(Site.DR, "once more", "o", 0));
         refused(switchover(SECOND, id(3)), Reply.Code.CONFLICT);
         done(completed(20));
         refused(switchover(SECOND, id(3)), Reply.Code.CONFLICT);
@@ -560,7 +560,7 @@ class ClusterStateTest {
     void aPlannedMoveIsTakenBackUnlessTheOtherSiteHasIt() {
         Epoch home = SECOND.successor(Site.LOCAL);
         done(opened(20));
-        done(new Command.SwitchPrepare(Site.DR, "r", "o"));
+        done(new Command.SwitchPrepare(Site.DR, "r", "o", 0));
         ClusterState drained = state;
         done(switchover(home, id(4)));
         assertThat(state.epoch()).isEqualTo(home);
@@ -584,7 +584,7 @@ class ClusterStateTest {
     /** It would be a piece that the other site lacks; whoever has it offers it again. */
     @Test
     void drainingRecoversNoPiece() {
-        done(new Command.SwitchPrepare(Site.DR, "r", "o"));
+        done(new Command.SwitchPrepare(Site.DR, "r", "o", 0));
         refused(new Command.PieceRecovered(recovered(23), LINEAGE), Reply.Code.DRAINING);
         done(new Command.SwitchAbort("r"));
         done(new Command.PieceRecovered(recovered(23), LINEAGE));
@@ -710,15 +710,15 @@ class ClusterStateTest {
     @Test
     void anUnsignedReportKeepsAPlannedMoveAway() {
         handOver(id(60), "l1", report("l1", 20, 0));
-        done(new Command.SwitchPrepare(Site.DR, "r", "o"));
+        done(new Command.SwitchPrepare(Site.DR, "r", "o", 0));
         done(new Command.SwitchAbort("r"));
         handOver(id(61), "l1", report("l1", 30, 2));
-        refused(new Command.SwitchPrepare(Site.DR, "r", "o"), Reply.Code.CONFLICT);
+        refused(new Command.SwitchPrepare(Site.DR, "r", "o", 0), Reply.Code.CONFLICT);
         refused(new Command.ReportSigned(id(99), "alice", ""), Reply.Code.NOT_FOUND);
         done(new Command.ReportSigned(LINEAGE, "alice", "seen"));
         done(new Command.ReportSigned(LINEAGE, "bob", "too late"));
         assertThat(state.reports().getFirst().signature().orElseThrow().who()).isEqualTo("alice");
-        done(new Command.SwitchPrepare(Site.DR, "r", "o"));
+        done(new Command.SwitchPrepare(Site.DR, "r", "o", 0));
     }
 
     @Test
@@ -981,7 +981,7 @@ class ClusterStateTest {
 
     @Test
     void aPlannedMoveIsNotForced() {
-        done(new Command.SwitchPrepare(Site.DR, "r", "o"));
+        done(new Command.SwitchPrepare(Site.DR, "r", "o", 0));
         done(switchover(SECOND, id(9)));
         assertThat(state.forcedMicros()).isZero();
     }

@@ -217,7 +217,7 @@ public final class Samples {
         all.put("seed-end", new Command.SeedEnd(id(5), change));
         all.put("audit-note", new Command.AuditNote("alice", "looked", "client crit"));
         all.put("piece-recovered", new Command.PieceRecovered(recovered(30), LINEAGE));
-        all.put("switch-prepare", new Command.SwitchPrepare(Site.DR, "maintenance", "alice"));
+        all.put("switch-prepare", new Command.SwitchPrepare(Site.DR, "maintenance", "alice", 0));
         all.put("switch-abort", new Command.SwitchAbort("timeout"));
         all.put("set-suspended", new Command.SetSuspended(Map.of(id(11), "no DR address")));
         all.put(

@@ -50,7 +50,7 @@ class TailTest {
         ClusterState state = tail.materialize();
         assertThat(state.unprotectedPieces()).hasSize(1);
         Command.EpochChange fork =
-                tail.fork(Samples.SECOND, Samples.id(3), ChangeKind.FORCED, "failover", "alice");
+                tail.fork(Samples.SECOND, Samples.id(3), ChangeKind.FORCED, "failover", "alice", 0);
         assertThat(fork.forkTerm()).isEqualTo(2);
         assertThat(fork.forkIndex()).isEqualTo(3);
         assertThat(fork.forkHash()).isEqualTo(state.hash());

@@ -57,6 +57,7 @@ class RestoreStepsTest {
                         asked.include(),
                         plan.overwrite(),
                         true,
+                        false,
                         null,
                         FakeNodeApi.JOB);
         IdentifierView output =
