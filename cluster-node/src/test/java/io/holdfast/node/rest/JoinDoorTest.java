@@ -9,6 +9,7 @@ import io.holdfast.agent.join.Token;
 import io.holdfast.agent.pki.Credentials;
 import io.holdfast.agent.tls.HandshakeLimiter;
 import io.holdfast.agent.tls.HandshakeLimiter.Flood;
+import io.holdfast.agent.tls.PeerIdentity;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.RoleTable;
 import io.holdfast.node.api.ApiException;
@@ -127,7 +128,8 @@ class JoinDoorTest {
                 RoleTable.COLUMNS.stream()
                         .map(c ->
                                 RoleTable.certificate(PKI, c)
-                                        .map(TlsMaterial::sslContext)
+                                        .map(material ->
+                                                material.sslContext(PeerIdentity.PRODUCTION))
                                         .orElseGet(this::nobody))
                         .toList();
         for (String call :
