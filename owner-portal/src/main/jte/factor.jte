@@ -3,5 +3,5 @@
 @import io.holdfast.portal.*
 @import io.holdfast.node.console.people.*
 @param Stay stay
-@param AccountPages.Scan model
+@param SignInForms.Scan model
 @template.page(stay = stay, title = "Second factor", at = "", content = @`@template.people.scan(stay, model)`)

@@ -2,7 +2,7 @@
 @import io.holdfast.node.console.*
 @import io.holdfast.portal.*
 @param Stay stay
-@param Problems.Shown model
+@param ErrorPages.Shown model
 !{gg.jte.Content said = @`<div class="empty">@template.kit.i("warn")<h1>${model.title()}</h1><p>${model.what()}</p><p>${model.next()}</p><a class="btn" href="/">To my data</a></div>`;}
 @if(model.framed())
   @template.page(stay = stay, title = model.title(), at = "", content = said)

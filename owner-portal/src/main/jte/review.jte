@@ -27,7 +27,7 @@
       @template.hints(job)
       @if(step.replaces() && !step.files().isEmpty())
         <ul class="steps" aria-label="Files">@for(var line : step.files())<li>@template.kit.i("file")<span class="path">${line.path()} <span class="soft">${line.message()}</span></span></li>@endfor</ul>
-        @if(step.files().size() == FindStep.ROWS)<p class="note">These are the first ${FindStep.ROWS}.</p>@endif
+        @if(step.files().size() == JobStep.ROWS)<p class="note">These are the first ${JobStep.ROWS}.</p>@endif
       @endif
       @if(model.mayStart() && step.replaces())<label class="choice"><input type="checkbox" name="overwrite" required><span>Overwrite them</span><small>What they hold now is lost, unless it was backed up.</small></label>@endif
       <div class="row">

@@ -52,7 +52,7 @@ ${content}
 <span id="consoles" data-live hidden>
   @for(var member : status.members())
     @if(!member.node().equals(status.node()) && !member.site().equals("witness"))
-      <a href="https://${Place.console(Endpoint.parse(member.address())).toString()}/">Go to ${member.node()} at ${member.site()}</a>
+      <a href="https://${Sites.console(Endpoint.parse(member.address())).toString()}/">Go to ${member.node()} at ${member.site()}</a>
     @endif
   @endfor
 </span>

@@ -2,7 +2,7 @@
 @import io.holdfast.node.console.*
 @import io.holdfast.node.console.people.*
 @param Visit visit
-@param AccountPages.Scan model
+@param SignInForms.Scan model
 @template.kit.page(visit = visit, title = "Second factor", content = @`
 @template.people.scan(visit, model)
 `)

@@ -1,5 +1,6 @@
+@import io.holdfast.node.console.people.SignInForms
 @param io.holdfast.node.console.Exchange visit
-@param io.holdfast.node.console.people.AccountPages.Scan model
+@param SignInForms.Scan model
 <div class="head"><div><p class="crumb"><a href="/account">Account</a></p><h1>Three steps to a second factor</h1><p>Nothing changes before the last one.</p></div></div>
 @template.people.wrong(model.error())
 <div class="cols">

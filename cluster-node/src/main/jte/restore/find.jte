@@ -23,8 +23,8 @@
       <%-- When nobody indexes any more the live part is gone, and the page loads anew. --%>
       !{boolean indexing = !found.gapsOf(FoundView.Cause.INDEXING).isEmpty();}
       <div class="notice warn" id="${indexing ? "indexing" : "gaps"}" data-live="${indexing ? "5" : null}">@template.kit.i("warn")<div><b>Not everything was searched.</b> <a href="${visit.address()}">Search again</a>
-        @for(var gap : found.gaps().stream().limit(FindStep.ROWS).toList())<p class="space"><a href="${Links.to("/restore", "client", gap.client())}">${gap.client()}</a>: ${gap.message()}.</p>@endfor
-        @if(found.gaps().size() > FindStep.ROWS)<p class="space">The command below names ${found.gaps().size() - FindStep.ROWS} more.</p>@endif</div></div>
+        @for(var gap : found.gaps().stream().limit(JobStep.ROWS).toList())<p class="space"><a href="${Links.to("/restore", "client", gap.client())}">${gap.client()}</a>: ${gap.message()}.</p>@endfor
+        @if(found.gaps().size() > JobStep.ROWS)<p class="space">The command below names ${found.gaps().size() - JobStep.ROWS} more.</p>@endif</div></div>
     @endif
     @if(found.hits().isEmpty())
       <div class="empty">@template.kit.i("search")@if(found.gaps().isEmpty())<h2>Not in ${found.searched()}</h2><p>Try a shorter part of the name. A file that was deleted before the oldest backup that is kept cannot be found.</p>@else<h2>It may still be in a backup</h2><p>See above what could not be searched. The name of a client there leads to its backups.</p>@endif</div>

@@ -13,5 +13,5 @@
       <li><input type="checkbox" name="name" value="${name}" aria-label="${folder ? "All of " + name : "File " + name}"><a href="${model.link(Selection.join(model.path(), name))}">@template.kit.i(folder ? "folder" : "file")<span class="path">${name.isBlank() ? "(only spaces)" : name}</span><span class="end">@if(!folder)${entry.type().equals("symlink") ? "link" : Sizes.of(entry.size())}<span class="p2">, ${Words.date(Moment.of(entry.mtimeMicros()))}</span>@endif</span></a></li>
     @endfor
   </ul>
-  <p class="note">Tick what you want on this page, or nothing for the whole folder. @if(!model.nextLink().isEmpty())<a href="${model.nextLink()}">Next ${FindStep.ROWS}</a>@endif</p>
+  <p class="note">Tick what you want on this page, or nothing for the whole folder. @if(!model.nextLink().isEmpty())<a href="${model.nextLink()}">Next ${JobStep.ROWS}</a>@endif</p>
 @endif

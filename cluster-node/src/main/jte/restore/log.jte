@@ -5,5 +5,5 @@
 @param JobStep model
 @if(!model.files().isEmpty())
   <ul class="steps" aria-label="Files">@for(var line : model.files())<li>@template.kit.i("file")<span class="path">${line.path()} <span class="soft">${line.message()}</span></span></li>@endfor</ul>
-  @if(model.files().size() == FindStep.ROWS)<p class="note">These are the first ${FindStep.ROWS}; see <a href="/jobs/${model.job().id().toString()}">the job's log</a>.</p>@endif
+  @if(model.files().size() == JobStep.ROWS)<p class="note">These are the first ${JobStep.ROWS}; see <a href="/jobs/${model.job().id().toString()}">the job's log</a>.</p>@endif
 @endif

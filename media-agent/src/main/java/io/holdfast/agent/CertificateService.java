@@ -12,14 +12,10 @@ import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.agent.wire.Errors;
 import io.holdfast.agent.wire.Wire;
 import io.holdfast.standard.FormatException;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Set;
 
 /** Takes renewed certificates, revocations and moves to another dedup domain from nodes; each proves itself. Thread-safe. */
@@ -43,7 +39,7 @@ public final class CertificateService extends CertificatesGrpc.CertificatesImplB
         try {
             revocations.learn(request.getRevocationsList());
             if (request.getChainCount() > 0) {
-                tls.renew(read(request.getChainList()));
+                tls.renew(CertificateChains.read(request.getChainList()));
             }
             TellReply.Builder reply =
                     TellReply.newBuilder().setRevocationsDigest(revocations.digest());
@@ -79,30 +75,4 @@ public final class CertificateService extends CertificatesGrpc.CertificatesImplB
 
     /** Most bytes of an answer: a parsed certificate may take a hundred times its size. */
     public static final int MAX_ANSWER = 64 << 10;
-
-    private static final int MAX_CHAIN = 4;
-    private static final int MAX_CERTIFICATE = 16 << 10;
-
-    /** Certificates of their DER. @throws CertificateException also for more or larger ones than there are */
-    public static List<X509Certificate> read(List<ByteString> chain) throws CertificateException {
-        if (chain.size() > MAX_CHAIN || chain.stream().anyMatch(c -> c.size() > MAX_CERTIFICATE)) {
-            throw new CertificateException(
-                    "Refused a chain of "
-                            + chain.size()
-                            + " certificates: expected at most "
-                            + MAX_CHAIN
-                            + ", each of at most "
-                            + MAX_CERTIFICATE
-                            + " bytes");
-        }
-        List<X509Certificate> certificates = new ArrayList<>();
-        for (ByteString der : chain) {
-            certificates.add(
-                    (X509Certificate)
-                            CertificateFactory.getInstance("X.509")
-                                    .generateCertificate(
-                                            new ByteArrayInputStream(der.toByteArray())));
-        }
-        return List.copyOf(certificates);
-    }
 }

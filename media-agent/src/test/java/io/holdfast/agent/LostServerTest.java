@@ -66,7 +66,7 @@ class LostServerTest {
     private GrpcServerHost drHost;
     private ChannelCache l1;
     private ChannelCache d1;
-    private AgentMain.Agent agent;
+    private AgentServer.Agent agent;
     private Path source;
     private int lost;
     private JobOrder template;
@@ -116,7 +116,7 @@ class LostServerTest {
                         "{\"listen\":\"127.0.0.1:"
                                 + port
                                 + "\",\"dataDir\":\"data\",\"identityDir\":\"identity\"}");
-        agent = AgentMain.start(AgentConfig.load(config));
+        agent = AgentServer.start(AgentConfig.load(config));
     }
 
     @AfterEach

@@ -2,9 +2,9 @@ package io.holdfast.portal;
 
 import io.holdfast.node.console.Assets;
 import io.holdfast.node.console.AuthFilter;
+import io.holdfast.node.console.ErrorPages;
 import io.holdfast.node.console.Open;
 import io.holdfast.node.console.Pages;
-import io.holdfast.node.console.Problems;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
@@ -23,14 +23,14 @@ class FramePages {
     @Error(global = true)
     HttpResponse<?> thrown(HttpRequest<?> request, Throwable thrown) {
         return AuthFilter.exchange(request, Stay.class)
-                .<HttpResponse<?>>map(stay -> Problems.answer(stay, thrown, "the portal"))
+                .<HttpResponse<?>>map(stay -> ErrorPages.answer(stay, thrown, "the portal"))
                 .orElse(HttpResponse.badRequest());
     }
 
     @Error(global = true, status = HttpStatus.NOT_FOUND)
     HttpResponse<?> missing(HttpRequest<?> request) {
         return AuthFilter.exchange(request, Stay.class)
-                .<HttpResponse<?>>map(Problems::notFound)
+                .<HttpResponse<?>>map(ErrorPages::notFound)
                 .orElse(HttpResponse.badRequest());
     }
 }

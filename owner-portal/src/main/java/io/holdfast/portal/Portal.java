@@ -25,8 +25,6 @@ import org.slf4j.LoggerFactory;
 
 /** Runs a portal in this process: what {@code holdfast portal} does. */
 public final class Portal implements PortalRunner {
-    /** Property that the beans of the portal require. */
-    public static final String ENABLED = "holdfast.portal";
 
     private static final Logger LOG = LoggerFactory.getLogger(Portal.class);
     private static final Duration WARNED = Duration.ofDays(30);
@@ -86,7 +84,7 @@ public final class Portal implements PortalRunner {
             ConsoleCertificate certificate)
             throws IOException {
         return ConsoleServer.serve(
-                ENABLED,
+                PortalConfig.ENABLED,
                 "The portal cannot listen at " + at + "; see 'listen' in its portal.yml",
                 Endpoint.of(Listening.host(at.host()), at.requirePort()),
                 cluster,

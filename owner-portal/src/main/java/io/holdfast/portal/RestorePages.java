@@ -13,8 +13,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.console.Links;
 import io.holdfast.node.console.Pages;
-import io.holdfast.node.console.backups.ClientPage;
-import io.holdfast.node.console.restore.BrowseStep;
+import io.holdfast.node.console.restore.BackupChoices;
 import io.holdfast.node.console.restore.JobStep;
 import io.holdfast.node.console.restore.RestorePlan;
 import io.holdfast.node.console.restore.Selection;
@@ -189,12 +188,12 @@ public class RestorePages {
         CatalogApi.PieceList known =
                 stay.api().listPieces(new Requests.PieceFilter(id.toString(), POINTS));
         List<PieceView> points =
-                known.pieces().stream().filter(point -> !ClientPage.isGone(point)).toList();
+                known.pieces().stream().filter(point -> !BackupChoices.isGone(point)).toList();
         String wanted = stay.field("point");
         // A version of a file may be older than all that are listed.
         PieceView point =
                 (wanted.isEmpty()
-                                ? BrowseStep.best(points)
+                                ? BackupChoices.best(points)
                                 : Optional.of(wanted)
                                         .filter(text ->
                                                 text.matches(

@@ -5,8 +5,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.PortalApi;
 import io.holdfast.node.console.Open;
 import io.holdfast.node.console.Pages;
-import io.holdfast.node.console.people.AccountPages;
-import io.holdfast.node.console.people.Visitors;
+import io.holdfast.node.console.people.SignInForms;
 import io.holdfast.node.people.Denied;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
@@ -39,10 +38,10 @@ public class SignInPages {
             return new PortalApi.Typed(
                     stay.field("name"),
                     stay.field("password"),
-                    Visitors.chosen(stay),
+                    SignInForms.chosen(stay),
                     stay.field("code"),
                     stay.field("pass") + stay.field("ticket"),
-                    Visitors.cookie(stay.request(), Stay.BROWSER));
+                    SignInForms.cookie(stay.request(), Stay.BROWSER));
         } catch (Denied e) {
             throw ApiException.forbidden(e.getMessage(), "");
         }
@@ -65,8 +64,8 @@ public class SignInPages {
             Stay stay, PortalApi.Entry entry, MutableHttpResponse<?> onward) {
         return entry.session().isEmpty()
                 ? stay.page("code", new Form(entry.ticket(), ""))
-                : onward.cookie(Visitors.cookie(Stay.SESSION, entry.session()))
-                        .cookie(Visitors.cookie(Stay.BROWSER, entry.browser()).maxAge(KNOWN));
+                : onward.cookie(SignInForms.cookie(Stay.SESSION, entry.session()))
+                        .cookie(SignInForms.cookie(Stay.BROWSER, entry.browser()).maxAge(KNOWN));
     }
 
     private static MutableHttpResponse<?> form(Stay stay, String error) {
@@ -143,7 +142,7 @@ public class SignInPages {
                     PortalApi.Departure to = stay.desk().leave(trip);
                     return HttpResponse.status(HttpStatus.SEE_OTHER)
                             .header("Location", to.address())
-                            .cookie(Visitors.cookie(TRIP, to.ticket()).maxAge(AWAY));
+                            .cookie(SignInForms.cookie(TRIP, to.ticket()).maxAge(AWAY));
                 },
                 error -> form(stay, error));
     }
@@ -155,7 +154,7 @@ public class SignInPages {
                 new PortalApi.Trip(
                         "",
                         "",
-                        Visitors.cookie(stay.request(), TRIP),
+                        SignInForms.cookie(stay.request(), TRIP),
                         stay.field("state"),
                         stay.field("code"));
         return attempt(
@@ -164,7 +163,7 @@ public class SignInPages {
                     return enter(
                             stay,
                             came.entry(),
-                            stay.go(came.back()).cookie(Visitors.cookie(TRIP, "").maxAge(0)));
+                            stay.go(came.back()).cookie(SignInForms.cookie(TRIP, "").maxAge(0)));
                 },
                 error -> form(stay, error));
     }
@@ -173,7 +172,7 @@ public class SignInPages {
     HttpResponse<?> out(Stay stay) {
         var _ = stay.desk().signOut();
         return stay.done("/login", "You are signed out")
-                .cookie(Visitors.cookie(Stay.SESSION, "").maxAge(0));
+                .cookie(SignInForms.cookie(Stay.SESSION, "").maxAge(0));
     }
 
     @Get("/account")
@@ -206,7 +205,7 @@ public class SignInPages {
     }
 
     private static MutableHttpResponse<?> scan(Stay stay, String error) {
-        return stay.page("factor", new AccountPages.Scan(stay.desk().draft(typed(stay)), error));
+        return stay.page("factor", new SignInForms.Scan(stay.desk().draft(typed(stay)), error));
     }
 
     @Post("/account/factor")

@@ -14,11 +14,11 @@ import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.PortalApi;
 import io.holdfast.node.api.Recoverability;
 import io.holdfast.node.api.Saved;
+import io.holdfast.node.console.ErrorPages;
 import io.holdfast.node.console.Exchange;
-import io.holdfast.node.console.Problems;
 import io.holdfast.node.console.Sites;
 import io.holdfast.node.console.Words;
-import io.holdfast.node.console.people.Visitors;
+import io.holdfast.node.console.people.SignInForms;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
@@ -60,7 +60,7 @@ public final class Stay extends Exchange {
 
     /** Asks the cluster whose cookie has come. @throws ApiException when it does not say */
     void identify() {
-        String cookie = Visitors.cookie(request(), SESSION);
+        String cookie = SignInForms.cookie(request(), SESSION);
         if (SEALED.matcher(cookie).matches()) {
             try {
                 self = Optional.of(cluster.as(PortalApi.class, cookie, origin()).self());
@@ -224,7 +224,7 @@ public final class Stay extends Exchange {
                 next.matches(".*\\bholdfast\\b.*")
                         ? "If that stays so, tell the backup team."
                         : next;
-        return render("problem", new Problems.Shown(title, what, advice, isSignedIn()))
+        return render("problem", new ErrorPages.Shown(title, what, advice, isSignedIn()))
                 .status(code);
     }
 }

@@ -7,9 +7,10 @@
  */
 @NullMarked
 @Configuration
-@Requires(property = Portal.ENABLED)
+@Requires(property = PortalConfig.ENABLED)
 package io.holdfast.portal;
 
+import io.holdfast.node.config.PortalConfig;
 import io.micronaut.context.annotation.Configuration;
 import io.micronaut.context.annotation.Requires;
 import org.jspecify.annotations.NullMarked;

@@ -13,6 +13,9 @@ import org.apache.ignite.lang.IgniteCallable;
 
 /** The one job that members run at each other: bytes go there, and bytes come back, behind one that says whether they are an answer. */
 final class Question implements IgniteCallable<byte[]> {
+    /** As in release 0.2, whose members may still send this class. */
+    private static final long serialVersionUID = 3400916692927542150L;
+
     /** Under which a member's {@link Grid.Answers} stand in its node's own map. */
     static final String ANSWERS = "answers";
 

@@ -1,7 +1,7 @@
 package io.holdfast.chaos.bench;
 
 import io.holdfast.agent.AgentConfig;
-import io.holdfast.agent.AgentMain;
+import io.holdfast.agent.AgentServer;
 import io.holdfast.chaos.cluster.Programs;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -13,7 +13,7 @@ public final class FleetAgents {
     static final String READY = "All agents listen";
 
     /** Or their locks would be let go of. */
-    private static final List<AgentMain.Agent> RUNNING = new ArrayList<>();
+    private static final List<AgentServer.Agent> RUNNING = new ArrayList<>();
 
     private FleetAgents() {}
 
@@ -22,7 +22,7 @@ public final class FleetAgents {
         Programs programs = new Programs(Path.of(args[0]));
         for (int n = Integer.parseInt(args[2]); n < Integer.parseInt(args[3]); n++) {
             RUNNING.add(
-                    AgentMain.start(
+                    AgentServer.start(
                             AgentConfig.load(programs.agentConfig(Fleet.name(n) + "-" + args[1]))));
         }
         System.out.println(READY + ": " + RUNNING.size());

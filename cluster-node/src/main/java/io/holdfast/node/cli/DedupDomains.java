@@ -83,7 +83,7 @@ final class DedupDomains {
                                                 .collect(Collectors.joining(", "))
                                         + (keys.size() > 12 ? ", ..." : ".")
                                         + " To make it: holdfast key add "
-                                        + Invocation.quoted(name)));
+                                        + TerminalText.quoted(name)));
     }
 
     /** Names a client's private key in the fields that a command was given. */

@@ -487,9 +487,9 @@ public final class HoldfastCommand implements Runnable {
         if (json) {
             out.println(ApiJson.pretty(view));
         }
-        err.println(Text.harmless(view.message()));
+        err.println(TerminalText.harmless(view.message()));
         if (!view.next().isEmpty()) {
-            err.println(Text.harmless(view.next()));
+            err.println(TerminalText.harmless(view.next()));
         }
         if (view.epoch() != null || view.mode() != null) {
             err.println(

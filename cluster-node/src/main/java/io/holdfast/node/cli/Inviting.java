@@ -18,7 +18,6 @@ import io.holdfast.node.init.Keepsakes;
 import io.holdfast.node.init.MemberJoin;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.recordfile.Kind;
-import io.holdfast.replication.state.Command;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
@@ -106,7 +105,7 @@ final class Inviting {
     private ResourceView view(Invitation invitation, Token token) {
         return ResourceView.of(
                 invitation.toResource(token.invitation()),
-                before(invitation.name()).map(ResourceView::version).orElse(Command.NEW));
+                before(invitation.name()).map(ResourceView::version).orElse(0L));
     }
 
     private static JoinLine line(Invitation invitation, Token token, String where) {

@@ -6,7 +6,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -14,7 +13,6 @@ import java.util.stream.Collectors;
  * of its inputs are given, and a file is given by its content, never by its name. Immutable.
  */
 public final class Invocation {
-    private static final Pattern PLAIN = Pattern.compile("[\\w@%+=:,./-]+");
 
     // What is parsed or listed takes a hundred times its size, of a server's heap.
     private static final int MOST_FILE_CHARS = 256_000;
@@ -149,15 +147,8 @@ public final class Invocation {
     public String line() {
         return "holdfast "
                 + arguments(List.of(), true).stream()
-                        .map(Invocation::quoted)
+                        .map(TerminalText::quoted)
                         .collect(Collectors.joining(" "));
-    }
-
-    /** One word of a POSIX shell. */
-    public static String quoted(String word) {
-        return PLAIN.matcher(word).matches()
-                ? word
-                : "'" + Text.harmless(word).replace("'", "'\\''") + "'";
     }
 
     /** The contents of the files that it names. */

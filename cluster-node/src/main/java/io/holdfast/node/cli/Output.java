@@ -22,7 +22,7 @@ final class Output {
 
     /** The result: one JSON value, or the text. */
     void result(Object value, String text) {
-        String shown = json ? ApiJson.pretty(value) : Text.harmless(text);
+        String shown = json ? ApiJson.pretty(value) : TerminalText.harmless(text);
         out.print(shown.endsWith("\n") ? shown : shown + "\n");
         out.flush();
     }
@@ -39,7 +39,7 @@ final class Output {
 
     /** A line for people, on stderr; never part of the result. */
     void note(String line) {
-        err.println(Text.harmless(line));
+        err.println(TerminalText.harmless(line));
         err.flush();
     }
 
@@ -63,7 +63,7 @@ final class Output {
         void show(String line) {
             if (terminal) {
                 String cut = line.length() > WIDTH ? line.substring(0, WIDTH) : line;
-                err.print("\r" + Text.harmless(cut) + "\u001b[K");
+                err.print("\r" + TerminalText.harmless(cut) + "\u001b[K");
                 err.flush();
                 shown = true;
             }
@@ -72,7 +72,7 @@ final class Output {
         /** A line that stays, in place of the one that is shown. */
         void note(String line) {
             close();
-            err.println(Text.harmless(line));
+            err.println(TerminalText.harmless(line));
             err.flush();
         }
 

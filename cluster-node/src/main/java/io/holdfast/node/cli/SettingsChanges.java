@@ -117,6 +117,6 @@ record SettingsChanges(Optional<SettingsDocument> before, SettingsDocument now) 
     }
 
     private static String shown(String text) {
-        return Text.harmless(text).replace("\n", "\\x0a");
+        return TerminalText.harmless(text).replace("\n", "\\x0a");
     }
 }

@@ -1,6 +1,5 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.agent.OneLine;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.RpoAtRisk;
 import io.holdfast.node.api.Sizes;
@@ -21,39 +20,6 @@ final class Text {
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
 
     private Text() {}
-
-    /**
-     * Text that only shows itself. File names and what agents say may hold signs that a terminal obeys, or that
-     * turn the reading direction: those are shown as {@code \\x1b} or {@code \\u202e}. Line feeds stay.
-     */
-    static String harmless(String text) {
-        if (isPlain(text)) {
-            return text;
-        }
-        StringBuilder safe = new StringBuilder(text.length());
-        text.codePoints()
-                .forEach(c -> {
-                    if (c != '\n' && Character.isISOControl(c)) {
-                        safe.append(String.format(Locale.ROOT, "\\x%02x", c));
-                    } else if (OneLine.turns(c)) {
-                        safe.append(String.format(Locale.ROOT, "\\u%04x", c));
-                    } else {
-                        safe.appendCodePoint(c);
-                    }
-                });
-        return safe.toString();
-    }
-
-    /** As nearly all text is; a list of clients has a hundred thousand cells. */
-    private static boolean isPlain(String text) {
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if (c > '~' || c < ' ' && c != '\n') {
-                return false;
-            }
-        }
-        return true;
-    }
 
     /** {@code 999 B}, {@code 1.5 MB}: powers of 1000. */
     static String bytes(long bytes) {
@@ -153,7 +119,7 @@ final class Text {
             }
             String[] shown = new String[cells.length];
             for (int i = 0; i < shown.length; i++) {
-                shown[i] = harmless(cells[i]).replace("\n", "\\x0a");
+                shown[i] = TerminalText.harmless(cells[i]).replace("\n", "\\x0a");
             }
             rows.add(Arrays.asList(shown));
         }

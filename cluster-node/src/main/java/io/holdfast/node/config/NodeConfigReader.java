@@ -2,7 +2,6 @@ package io.holdfast.node.config;
 
 import io.holdfast.agent.FileAccess;
 import io.holdfast.agent.FormatOneIdentity;
-import io.holdfast.agent.storage.StorageLimits;
 import io.holdfast.node.config.ConfigException.Problem;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
@@ -144,12 +143,7 @@ final class NodeConfigReader {
                 Duration.ofSeconds(
                         collection.number("undeleteSeconds", 0, MAX_GRACE_SECONDS, 7 * 86_400));
         Duration sessionIdle =
-                Duration.ofSeconds(
-                        collection.number(
-                                "sessionSeconds",
-                                5,
-                                86_400,
-                                (int) StorageLimits.DEFAULT.sessionIdle().toSeconds()));
+                Duration.ofSeconds(collection.number("sessionSeconds", 5, 86_400, 1_800));
         collection.end();
         YamlSection certificates = top.section("certificates", false);
         Duration life =

@@ -28,6 +28,9 @@ public record PortalConfig(
         List<Endpoint> nodes,
         Path data,
         Optional<MariaDb> mariaDb) {
+    /** Property that the beans of the portal require. */
+    public static final String ENABLED = "holdfast.portal";
+
     /** A database of the portal's own; the first line of the file is the user's password. */
     public record MariaDb(String url, String user, Path passwordFile) {}
 

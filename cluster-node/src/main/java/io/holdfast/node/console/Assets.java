@@ -1,7 +1,6 @@
 package io.holdfast.node.console;
 
 import io.micronaut.http.HttpResponse;
-import io.micronaut.http.annotation.Get;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -10,9 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 
 /** Stylesheets and scripts. An address has a sum of the content, so browsers keep them until an upgrade. */
-@Pages
-@Open
-public class Assets {
+public final class Assets {
     private static final String WEBJARS = "/META-INF/resources/webjars/";
     private static final String CSS = "text/css; charset=utf-8";
     private static final String SCRIPT = "text/javascript; charset=utf-8";
@@ -48,10 +45,7 @@ public class Assets {
         return "/assets/" + name + "?" + Objects.requireNonNull(ALL.get(name), name).sum;
     }
 
-    @Get("/assets/{+name}")
-    HttpResponse<?> serve(String name) {
-        return answer(name);
-    }
+    private Assets() {}
 
     /** The answer to a request for one. */
     public static HttpResponse<?> answer(String name) {

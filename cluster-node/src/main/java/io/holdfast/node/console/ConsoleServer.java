@@ -12,10 +12,8 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** The HTTPS server of the console. Its Micronaut context is its own. */
+/** The HTTPS server of the console or the portal. Its Micronaut context is its own. */
 public final class ConsoleServer implements AutoCloseable {
-    /** Property that the beans of the console require. */
-    static final String ENABLED = "holdfast.console";
 
     private static final int MAX_HEAD_BYTES = 16 << 10;
 
@@ -26,23 +24,7 @@ public final class ConsoleServer implements AutoCloseable {
     }
 
     /**
-     * Starts the server.
-     *
-     * @param at where it listens
-     * @param beans what pages may have injected: at least a {@link Place}, a {@link ConsoleCertificate}, {@link Changes},
-     *     {@link Sessions}, an {@code InstantSource}, and the {@link NodeApi} that checks rights
-     * @throws IOException when the port is taken
-     */
-    public static ConsoleServer start(Endpoint at, Object... beans) throws IOException {
-        return serve(
-                ENABLED,
-                "The console cannot listen at " + at + ", one port above the REST API",
-                at,
-                beans);
-    }
-
-    /**
-     * Starts a server of other pages, with the same bounds.
+     * Starts a server of pages.
      *
      * @param enabled the property that their beans require
      * @param taken what is said when the port is

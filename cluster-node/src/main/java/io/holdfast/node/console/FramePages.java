@@ -73,4 +73,10 @@ class FramePages {
         }
         return visit.page("kit/palette", found);
     }
+
+    @Open
+    @Get("/assets/{+name}")
+    HttpResponse<?> asset(String name) {
+        return Assets.answer(name);
+    }
 }

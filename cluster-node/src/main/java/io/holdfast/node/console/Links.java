@@ -1,6 +1,6 @@
 package io.holdfast.node.console;
 
-import io.holdfast.node.cli.Invocation;
+import io.holdfast.node.cli.TerminalText;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -50,7 +50,7 @@ public final class Links {
     /** {@code holdfast} with these words, safe to paste into a shell. */
     public static String command(String... words) {
         return Stream.of(words)
-                .map(Invocation::quoted)
+                .map(TerminalText::quoted)
                 .collect(Collectors.joining(" ", "holdfast ", ""));
     }
 }

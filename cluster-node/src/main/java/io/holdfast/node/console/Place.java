@@ -10,9 +10,4 @@ import io.holdfast.standard.Endpoint;
  * @param site {@code local} or {@code dr}
  * @param rest where this process reaches the node's own REST API
  */
-public record Place(String cluster, String node, String site, Endpoint rest) {
-    /** Where a node serves the console: one port above its REST API. */
-    public static Endpoint console(Endpoint rest) {
-        return Endpoint.of(rest.host(), rest.requirePort() + 1);
-    }
-}
+public record Place(String cluster, String node, String site, Endpoint rest) {}

@@ -193,6 +193,11 @@ public record Sites(StandingView view) {
 
     /** A page in the console of the node whose REST API has this address. */
     public static String console(String address, String path) {
-        return "https://" + Place.console(Endpoint.parse(address)) + path;
+        return "https://" + console(Endpoint.parse(address)) + path;
+    }
+
+    /** Where a node serves the console: one port above its REST API. */
+    public static Endpoint console(Endpoint rest) {
+        return Endpoint.of(rest.host(), rest.requirePort() + 1);
     }
 }

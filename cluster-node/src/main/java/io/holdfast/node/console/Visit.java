@@ -181,7 +181,8 @@ public final class Visit extends Exchange {
                     .body(error.getBytes(StandardCharsets.UTF_8))
                     .contentType(MediaType.APPLICATION_JSON);
         }
-        return page("kit/problem", new Problems.Shown(title, what, next, hasFrame())).status(code);
+        return page("kit/problem", new ErrorPages.Shown(title, what, next, hasFrame()))
+                .status(code);
     }
 
     /** Whether a script asks, which needs errors as JSON and cannot use the sign-in page. */

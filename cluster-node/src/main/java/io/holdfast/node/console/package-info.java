@@ -7,7 +7,7 @@
  */
 @NullMarked
 @Configuration
-@Requires(property = ConsoleServer.ENABLED)
+@Requires(property = ConsoleApp.ENABLED)
 package io.holdfast.node.console;
 
 import io.micronaut.context.annotation.Configuration;

@@ -9,7 +9,7 @@ import io.holdfast.agent.proto.v1.ReadSettingsRequest;
 import io.holdfast.agent.proto.v1.SettingsPiece;
 import io.holdfast.agent.proto.v1.WriteSettingsReply;
 import io.holdfast.agent.proto.v1.WriteSettingsRequest;
-import io.holdfast.agent.settings.SettingsDevice;
+import io.holdfast.agent.settings.SettingsPieces;
 import io.holdfast.agent.wire.GroupOrders;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.node.api.ApiException;
@@ -83,7 +83,7 @@ final class DeviceVisits {
 
     private Device ask(RecordView lookup, ClientResource view, Device device)
             throws RemoteException {
-        Identifier read = lookup.physical(identifier(view, "READ", SettingsDevice.TAG));
+        Identifier read = lookup.physical(identifier(view, "READ", SettingsPieces.TAG));
         try (DeviceLine line = dial.to(read.endpoint(), device.client())) {
             String tag =
                     line.read(ReadSettingsRequest.newBuilder().setIdentifier(read.toString()))
@@ -97,7 +97,7 @@ final class DeviceVisits {
                     device.tagged(tag),
                     view.tag().isPresent(),
                     line,
-                    lookup.physical(identifier(view, "WRITE", SettingsDevice.TAG_AND_SETTINGS)));
+                    lookup.physical(identifier(view, "WRITE", SettingsPieces.TAG_AND_SETTINGS)));
         }
     }
 
@@ -105,7 +105,7 @@ final class DeviceVisits {
         return new Identifier(
                 client.address(),
                 direction,
-                List.of(Identifier.positional(SettingsDevice.METHOD)),
+                List.of(Identifier.positional(SettingsPieces.METHOD)),
                 location);
     }
 

@@ -12,7 +12,6 @@ import io.holdfast.agent.proto.v1.ReadSettingsRequest;
 import io.holdfast.agent.proto.v1.SettingsPiece;
 import io.holdfast.agent.proto.v1.WriteSettingsReply;
 import io.holdfast.agent.proto.v1.WriteSettingsRequest;
-import io.holdfast.agent.settings.SettingsDevice;
 import io.holdfast.agent.settings.SettingsPieces;
 import io.holdfast.agent.storage.Storage;
 import io.holdfast.agent.storage.StorageClient;
@@ -66,7 +65,7 @@ public final class SettingsJobs {
     /** Whether a job reads or writes a device's settings. */
     static boolean isOf(JobRecord job) {
         Job.Pair pair = job.job().pairs().getFirst();
-        return SettingsDevice.isNamedBy(job.kind().equals("backup") ? pair.input() : pair.output());
+        return SettingsPieces.isNamedBy(job.kind().equals("backup") ? pair.input() : pair.output());
     }
 
     /**

@@ -12,7 +12,6 @@ import io.holdfast.agent.proto.v1.PushRequest;
 import io.holdfast.agent.proto.v1.QueryReply;
 import io.holdfast.agent.proto.v1.QueryRequest;
 import io.holdfast.agent.push.Attested;
-import io.holdfast.agent.push.Listener;
 import io.holdfast.agent.push.PackageFolder;
 import io.holdfast.agent.push.Rollout;
 import io.holdfast.agent.wire.RemoteException;
@@ -153,7 +152,7 @@ final class Pusher {
         if (!has.getPlatform().isEmpty()
                 && !has.getStatementsDigest().equals(statements.digest())) {
             for (List<Attested> some :
-                    Lists.partition(statements.all(), Listener.STATEMENTS_AT_ONCE)) {
+                    Lists.partition(statements.all(), Attested.STATEMENTS_AT_ONCE)) {
                 has =
                         agent.query(
                                 question().addAllStatements(Lists.transform(some, Attested::wire)));

@@ -24,7 +24,6 @@ import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.init.RecordedKey;
-import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.replication.pool.MemberClient;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
@@ -93,7 +92,7 @@ public final class Peers implements AutoCloseable {
         return Wire.context(tls.identity().cluster(), epoch.get());
     }
 
-    /** Lets an agent do with a storage what {@link JobPlanner} says, in this node's name. */
+    /** Lets an agent do with a storage what the job's plan says, in this node's name. */
     public Ticket ticket(TicketBody.Builder body, Endpoint storage) {
         return Tickets.sign(
                 body.setCluster(Wire.bytes(tls.identity().cluster()))

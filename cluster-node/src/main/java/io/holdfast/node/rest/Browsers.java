@@ -32,12 +32,12 @@ public final class Browsers implements NettyServerCustomizer {
 
     /** A connection has shown a session, so no flood can evict it any more. */
     public static void welcome(Channel channel, String who) {
-        Connections.authenticate(channel, who);
+        HttpConnections.authenticate(channel, who);
     }
 
     @Override
     public NettyServerCustomizer specializeForChannel(Channel channel, ChannelRole role) {
-        return Connections.customizer(this, channel, role, MAX_PENDING, this::bound);
+        return HttpConnections.customizer(this, channel, role, MAX_PENDING, this::bound);
     }
 
     private void bound(Channel channel) {
@@ -64,7 +64,7 @@ public final class Browsers implements NettyServerCustomizer {
                         || request.decoderResult().isFailure()
                         || request.headers().contains(HttpHeaderNames.CONTENT_ENCODING)
                         || request.headers().contains(HttpHeaderNames.TRANSFER_ENCODING)) {
-                    Connections.cut(context.channel());
+                    HttpConnections.cut(context.channel());
                 }
                 asked = true;
             }
@@ -79,7 +79,7 @@ public final class Browsers implements NettyServerCustomizer {
         public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
             if (message instanceof HttpResponse response) {
                 asked = false;
-                if (!Connections.of(context.channel()).isAuthenticated()
+                if (!HttpConnections.of(context.channel()).isAuthenticated()
                         && ++answers >= OF_STRANGER) {
                     response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
                     last = true;
@@ -95,7 +95,7 @@ public final class Browsers implements NettyServerCustomizer {
         /** Strangers write nothing into the log; nor does a browser that does not trust the certificate yet. */
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            Connections.cut(context.channel());
+            HttpConnections.cut(context.channel());
         }
     }
 }

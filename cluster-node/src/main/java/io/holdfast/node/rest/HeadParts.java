@@ -39,7 +39,7 @@ final class HeadParts extends ChannelInboundHandlerAdapter {
             while (read.isReadable() && context.channel().isOpen()) {
                 int bytes = body > 0 ? ofBody(read) : ofLine(read);
                 if (parts > MOST) {
-                    Connections.cut(context.channel());
+                    HttpConnections.cut(context.channel());
                     return;
                 }
                 context.fireChannelRead(read.readRetainedSlice(bytes));

@@ -118,7 +118,7 @@ public final class JoinDoor implements AutoCloseable {
                 new ServerBootstrap()
                         .group(door.loop)
                         .channel(NioServerSocketChannel.class)
-                        .handler(new Connections.Acceptor(ConnectionLimiter.MAX_PENDING))
+                        .handler(new HttpConnections.Acceptor(ConnectionLimiter.MAX_PENDING))
                         .childHandler(
                                 new ChannelInitializer<Channel>() {
                                     @Override
@@ -194,7 +194,7 @@ public final class JoinDoor implements AutoCloseable {
 
         private static Future<?> cutIn(Channel channel, int seconds) {
             return channel.eventLoop()
-                    .schedule(() -> Connections.cut(channel), seconds, TimeUnit.SECONDS);
+                    .schedule(() -> HttpConnections.cut(channel), seconds, TimeUnit.SECONDS);
         }
 
         private void allow(int seconds) {
@@ -260,7 +260,7 @@ public final class JoinDoor implements AutoCloseable {
         }
 
         private void proven(UUID invitation) {
-            Connections.authenticate(channel, "invitation/" + invitation);
+            HttpConnections.authenticate(channel, "invitation/" + invitation);
         }
 
         private void fetch(UUID invitation, boolean program) throws IOException {
@@ -319,7 +319,7 @@ public final class JoinDoor implements AutoCloseable {
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
             LOG.debug("Cut {}", channel.remoteAddress(), cause);
-            Connections.cut(channel);
+            HttpConnections.cut(channel);
         }
     }
 

@@ -24,7 +24,8 @@ final class StrangersBytes {
     void bound(ChannelPipeline pipeline) {
         SslHandler tls = pipeline.get(SslHandler.class);
         HandshakeMeter.keepCheap(tls.engine());
-        ChannelHandler counter = counter(new HandshakeMeter(Connections.of(pipeline.channel())));
+        ChannelHandler counter =
+                counter(new HandshakeMeter(HttpConnections.of(pipeline.channel())));
         pipeline.addFirst(counter);
         tls.handshakeFuture()
                 .addListener(shaken -> {

@@ -45,7 +45,7 @@ final class TlsRecords extends ChannelInboundHandlerAdapter {
 
     private TlsRecords(Channel channel) {
         this.tls = channel.pipeline().get(SslHandler.class);
-        this.connection = Connections.of(channel);
+        this.connection = HttpConnections.of(channel);
     }
 
     /** Installs the handlers before and behind the TLS of a connection. */
@@ -75,7 +75,7 @@ final class TlsRecords extends ChannelInboundHandlerAdapter {
             left = header.hasRemaining() ? 0 : length();
         }
         if (!header.hasRemaining() && !mayGoOn()) {
-            Connections.cut(context.channel());
+            HttpConnections.cut(context.channel());
             return;
         }
         int some = Math.min(left, read.readableBytes() - bytes);
@@ -105,7 +105,7 @@ final class TlsRecords extends ChannelInboundHandlerAdapter {
             emptyBytes += Math.max(MIN_EMPTY_BYTES, length());
             if (emptyBytes > MAX_EMPTY_BYTES) {
                 connection.chargeCpu(PENALTY_NANOS);
-                Connections.cut(channel);
+                HttpConnections.cut(channel);
             }
         }
         header.clear();

@@ -4,9 +4,11 @@ import io.holdfast.agent.Listening;
 import io.holdfast.agent.tls.TlsMaterial;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.console.Changes;
+import io.holdfast.node.console.ConsoleApp;
 import io.holdfast.node.console.ConsoleCertificate;
 import io.holdfast.node.console.ConsoleServer;
 import io.holdfast.node.console.Place;
+import io.holdfast.node.console.Sites;
 import io.holdfast.node.view.Needs.Fact;
 import io.holdfast.replication.raft.RaftEvents;
 import io.holdfast.replication.state.ClusterState;
@@ -37,7 +39,7 @@ final class NodeConsole implements RaftEvents, AutoCloseable {
         this.config = config;
     }
 
-    /** @param beans as {@link ConsoleServer#start} wants them, but for those that follow from the configuration */
+    /** @param beans as {@link ConsoleApp#start} wants them, but for those that follow from the configuration */
     void start(String cluster, TlsMaterial tls, Object... beans) {
         server =
                 CompletableFuture.supplyAsync(
@@ -76,8 +78,8 @@ final class NodeConsole implements RaftEvents, AutoCloseable {
                             config.file().resolveSibling("console"),
                             tls,
                             this::withoutCertificate));
-            ConsoleServer started = ConsoleServer.start(Place.console(bound), beans.toArray());
-            LOG.info("The console is at https://{}", Place.console(rest));
+            ConsoleServer started = ConsoleApp.start(Sites.console(bound), beans.toArray());
+            LOG.info("The console is at https://{}", Sites.console(rest));
             return Optional.of(started);
         } catch (IOException | RuntimeException e) {
             LOG.error("This node goes on without a console", e);

@@ -3,6 +3,7 @@ package io.holdfast.node.service;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.CertificateChains;
 import io.holdfast.agent.CertificateService;
 import io.holdfast.agent.pki.Pem;
 import io.holdfast.agent.proto.v1.CertificatesGrpc;
@@ -367,7 +368,7 @@ public final class Certificates implements AutoCloseable {
             if (!reply.getRevocationsDigest().equals(told)) {
                 more.addAllRevocations(revocations.texts());
             }
-            if (isDue(CertificateService.read(reply.getChainList()))) {
+            if (isDue(CertificateChains.read(reply.getChainList()))) {
                 for (X509Certificate c :
                         issuer.orElseThrow().issue(client, keySite(client), revocations)) {
                     more.addChain(ByteString.copyFrom(c.getEncoded()));
@@ -378,7 +379,7 @@ public final class Certificates implements AutoCloseable {
             if (!more.build().equals(TellRequest.getDefaultInstance())) {
                 reply = agent.tell(more.build());
             }
-            List<X509Certificate> shown = CertificateService.read(reply.getChainList());
+            List<X509Certificate> shown = CertificateChains.read(reply.getChainList());
             boolean good = isOf(client, shown);
             TellReply answer = reply;
             String notMoved =

@@ -1,6 +1,5 @@
 package io.holdfast.node.service;
 
-import io.holdfast.agent.find.IndexSearch;
 import io.holdfast.agent.find.NamePattern;
 import io.holdfast.agent.piece.PathText;
 import io.holdfast.agent.proto.v1.FindReply;
@@ -65,14 +64,14 @@ final class Found {
     Found(FindApi.Search search) {
         this.limit = search.limit();
         try {
-            if (limit < 1 || limit > IndexSearch.MAX_PATHS) {
+            if (limit < 1 || limit > NamePattern.MAX_PATHS) {
                 throw new FormatException(
-                        "limit", Integer.toString(limit), 0, "1 to " + IndexSearch.MAX_PATHS);
+                        "limit", Integer.toString(limit), 0, "1 to " + NamePattern.MAX_PATHS);
             }
             if (search.exact() && !search.pattern().startsWith("/")) {
                 throw new FormatException("path", search.pattern(), 0, "an absolute one");
             }
-            this.judge = IndexSearch.judge(search.pattern(), search.exact());
+            this.judge = NamePattern.judge(search.pattern(), search.exact());
         } catch (FormatException e) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -135,7 +134,7 @@ final class Found {
                 && (path.getPath().isEmpty() || path.getPath().byteAt(0) == '/')
                 && path.getVersionsCount() > 0
                 && path.getVersionsCount()
-                        <= Math.min(IndexSearch.MAX_VERSIONS, searched.cardinality())
+                        <= Math.min(NamePattern.MAX_VERSIONS, searched.cardinality())
                 && path.getVersionsList().stream()
                         .allMatch(v ->
                                 v.getNewest() >= 0

@@ -4,7 +4,6 @@ import io.holdfast.agent.epoch.StaleEpochException;
 import io.holdfast.agent.wire.RemoteException;
 import io.holdfast.modeswitch.ChangeKind;
 import io.holdfast.modeswitch.ReplicationState;
-import io.holdfast.node.server.LeaderServices;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Epoch;
@@ -107,7 +106,7 @@ public final class SitePorts {
         void reconcile(Epoch epoch, List<PeerWatch.Seen> peers) throws IOException;
     }
 
-    /** What runs while this site is active: see {@link LeaderServices}. */
+    /** What runs while this site is active. */
     public interface Services {
         void allow(Epoch epoch);
 

@@ -7,7 +7,7 @@ import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
-import io.holdfast.node.console.restore.BrowseStep;
+import io.holdfast.node.console.restore.BackupChoices;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -74,6 +74,7 @@ class PieceChoiceTest {
         assertThat(PieceChoice.staying(List.of(thiefs, good), notes::add)).containsExactly(good);
         assertThat(PieceChoice.staying(List.of(good, thiefs), notes::add)).containsExactly(good);
         assertThat(notes).singleElement().asString().contains("passed over");
-        assertThat(BrowseStep.best(List.of(thiefs.piece(), good.piece()))).contains(good.piece());
+        assertThat(BackupChoices.best(List.of(thiefs.piece(), good.piece())))
+                .contains(good.piece());
     }
 }

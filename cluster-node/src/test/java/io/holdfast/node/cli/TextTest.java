@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class TextTest {
     @Test
     void whatATerminalWouldObeyIsShown() {
-        assertThat(Text.harmless("a\u001b[2J\r\u009b1m\u202egpj.exe\n\u00e9 \ud83d\ude00"))
+        assertThat(TerminalText.harmless("a\u001b[2J\r\u009b1m\u202egpj.exe\n\u00e9 \ud83d\ude00"))
                 .isEqualTo("a\\x1b[2J\\x0d\\x9b1m\\u202egpj.exe\n\u00e9 \ud83d\ude00");
     }
 

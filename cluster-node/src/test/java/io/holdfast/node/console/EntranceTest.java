@@ -74,7 +74,7 @@ class EntranceTest {
         }
         Endpoint at = Endpoint.of("127.0.0.1", port);
         server =
-                ConsoleServer.start(
+                ConsoleApp.start(
                         at,
                         new Place("acme", "l1", "local", at),
                         ConsoleCertificate.of(company, NODE, _ -> {}),

@@ -128,7 +128,7 @@ class ConnectionsTest {
         TlsMaterial ada = pki.of(PeerIdentity.OPERATOR, "ada");
         List<Socket> open = new ArrayList<>();
         try (RestServer server = serve()) {
-            for (int i = 0; i < Connections.MAX_OF_PEER; i++) {
+            for (int i = 0; i < HttpConnections.MAX_OF_PEER; i++) {
                 open.add(connect(ada, server.port()));
                 assertThat(isAnswered(open.getLast())).isTrue();
             }

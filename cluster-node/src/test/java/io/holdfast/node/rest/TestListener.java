@@ -7,10 +7,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 
-/** A listening socket in memory, behind the real {@link Connections.Acceptor}. */
+/** A listening socket in memory, behind the real {@link HttpConnections.Acceptor}. */
 final class TestListener implements AutoCloseable {
     private final EmbeddedChannel listener =
-            new EmbeddedChannel(new Connections.Acceptor(ConnectionLimiter.MAX_PENDING));
+            new EmbeddedChannel(new HttpConnections.Acceptor(ConnectionLimiter.MAX_PENDING));
 
     /** A connection from that address; closed when it was refused. */
     EmbeddedChannel accept(String address, ChannelHandler tls) {

@@ -34,7 +34,7 @@ class TlsRecordsTest {
             this.step = step;
             TlsRecords.bound(server);
             if (!stranger) {
-                Connections.authenticate(server, "ada");
+                HttpConnections.authenticate(server, "ada");
             }
             for (int i = 0; i < 3; i++) {
                 carry();
@@ -100,7 +100,7 @@ class TlsRecordsTest {
     void anAddressDeepInDebtIsReadOnlyWithASession() {
         Line stranger = new Line(true, 1 << 16);
         Line known = new Line(false, 1 << 16);
-        Connections.of(stranger.server).chargeCpu(TimeUnit.HOURS.toNanos(1));
+        HttpConnections.of(stranger.server).chargeCpu(TimeUnit.HOURS.toNanos(1));
         assertThat(stranger.carries(1)).isFalse();
         assertThat(known.carries(1)).isTrue();
     }

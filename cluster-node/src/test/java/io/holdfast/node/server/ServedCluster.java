@@ -12,7 +12,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.holdfast.agent.AgentConfig;
 import io.holdfast.agent.AgentKeys;
-import io.holdfast.agent.AgentMain;
+import io.holdfast.agent.AgentServer;
 import io.holdfast.agent.AlarmKeeper;
 import io.holdfast.agent.Alarms;
 import io.holdfast.agent.pki.CertificateAuthority;
@@ -70,7 +70,7 @@ public final class ServedCluster implements AutoCloseable {
 
     private final NodeConfig config;
     private final NodeServer node;
-    private final AgentMain.Agent agent;
+    private final AgentServer.Agent agent;
     private final Map<String, ManagedChannel> channels = new LinkedHashMap<>();
 
     /** Starts both, with all that they write in {@code folder}. */
@@ -112,7 +112,7 @@ public final class ServedCluster implements AutoCloseable {
         node.revocations().current(true);
         try {
             agent =
-                    AgentMain.start(
+                    AgentServer.start(
                             new AgentConfig(
                                     AGENT,
                                     folder.resolve("agent/data"),

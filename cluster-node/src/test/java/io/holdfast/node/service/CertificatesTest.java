@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.AgentConfig;
 import io.holdfast.agent.AgentKeys;
-import io.holdfast.agent.AgentMain;
+import io.holdfast.agent.AgentServer;
 import io.holdfast.agent.pki.CertificateAuthority;
 import io.holdfast.agent.pki.Pem;
 import io.holdfast.agent.tls.Revocation;
@@ -178,8 +178,8 @@ class CertificatesTest {
     void anAgentIsRenewedAndToldWhatIsRevokedWithoutAnybody() throws Exception {
         Path agent = enrol();
         X509Certificate first = TlsMaterial.load(agent.resolve("identity")).chain().get(0);
-        try (AgentMain.Agent running =
-                AgentMain.start(AgentConfig.load(agent.resolve("agent.json")))) {
+        try (AgentServer.Agent running =
+                AgentServer.start(AgentConfig.load(agent.resolve("agent.json")))) {
             assertThat(running.identity().id()).isEqualTo(CLIENT.toString());
             certificates.start(new Tempo(() -> 0));
             await(() ->

@@ -1,7 +1,6 @@
 package io.holdfast.agent.find;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.piece.PathText;
 import io.holdfast.agent.proto.v1.FindOrder;
 import io.holdfast.agent.proto.v1.FindSummary;
 import io.holdfast.agent.proto.v1.FoundPath;
@@ -12,7 +11,6 @@ import io.holdfast.chunk.ChunkId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.IntSummaryStatistics;
@@ -22,11 +20,6 @@ import java.util.function.Function;
 
 /** One search: reads the index through, and keeps the best paths, as many as the order asks for. */
 public final class IndexSearch {
-    /** Paths in one answer. */
-    public static final int MAX_PATHS = 500;
-
-    /** Versions of one path in an answer. */
-    public static final int MAX_VERSIONS = 50;
 
     private static final long MAX_HELD_BYTES = 8 << 20;
 
@@ -56,7 +49,7 @@ public final class IndexSearch {
 
     private IndexSearch(IndexFile.Reader index, FindOrder order) {
         this.index = index;
-        this.limit = Math.clamp(order.getLimit(), 1, MAX_PATHS);
+        this.limit = Math.clamp(order.getLimit(), 1, NamePattern.MAX_PATHS);
         List<ChunkId> pieces = Wire.chunkIds(order.getPieces(), Tickets.MAX_PIECES);
         for (int place = 0; place < pieces.size(); place++) {
             Integer slot = index.slots().get(pieces.get(place));
@@ -83,26 +76,13 @@ public final class IndexSearch {
                 FindSummary.newBuilder()
                         .setSearched(ByteString.copyFrom(search.searched.toByteArray()));
         if (!order.getPattern().isEmpty()) {
-            search.scan(judge(order.getPattern(), order.getExact()), summary);
+            search.scan(NamePattern.judge(order.getPattern(), order.getExact()), summary);
         }
         List<FoundPath> paths = new ArrayList<>();
         while (!search.best.isEmpty()) {
             paths.add(search.told(search.best.remove()));
         }
         return new Result(summary.build(), paths.reversed());
-    }
-
-    /**
-     * Says how well absolute paths fit; the root's is empty.
-     *
-     * @param exact whether the text is one path, as {@link PathText} spells it, and no {@link NamePattern}
-     */
-    public static Function<byte[], NamePattern.Fit> judge(String text, boolean exact) {
-        if (!exact) {
-            return new NamePattern(text)::fit;
-        }
-        byte[] meant = PathText.readings(text.equals("/") ? "" : text).getFirst();
-        return path -> Arrays.equals(meant, path) ? NamePattern.Fit.EXACTLY : NamePattern.Fit.NOT;
     }
 
     private void scan(Function<byte[], NamePattern.Fit> judge, FindSummary.Builder summary)
@@ -156,7 +136,7 @@ public final class IndexSearch {
                         versions.stream()
                                 .map(this::told)
                                 .sorted(Comparator.comparingInt(FoundVersion::getNewest))
-                                .limit(MAX_VERSIONS)
+                                .limit(NamePattern.MAX_VERSIONS)
                                 .toList())
                 .build();
     }

@@ -7,6 +7,7 @@ import io.holdfast.standard.Letters;
 import java.nio.charset.StandardCharsets;
 import java.text.Normalizer;
 import java.util.Arrays;
+import java.util.function.Function;
 
 /**
  * What somebody looks for. Plain text fits every name that contains it. With {@code *} (any signs) or {@code ?} (one
@@ -16,6 +17,12 @@ import java.util.Arrays;
  * <p>No regular expression is made of it, so no pattern takes longer than its length times that of the name. Immutable.
  */
 public final class NamePattern {
+    /** Paths in one answer. */
+    public static final int MAX_PATHS = 500;
+
+    /** Versions of one path in an answer. */
+    public static final int MAX_VERSIONS = 50;
+
     /** The longest pattern. */
     public static final int MAX_CHARS = 300;
 
@@ -93,5 +100,18 @@ public final class NamePattern {
             next++;
         }
         return next == text.length();
+    }
+
+    /**
+     * Says how well absolute paths fit; the root's is empty.
+     *
+     * @param exact whether the text is one path, as {@link PathText} spells it, and no {@link NamePattern}
+     */
+    public static Function<byte[], Fit> judge(String text, boolean exact) {
+        if (!exact) {
+            return new NamePattern(text)::fit;
+        }
+        byte[] meant = PathText.readings(text.equals("/") ? "" : text).getFirst();
+        return path -> Arrays.equals(meant, path) ? Fit.EXACTLY : Fit.NOT;
     }
 }

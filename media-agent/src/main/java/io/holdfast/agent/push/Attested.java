@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.holdfast.agent.CertificateService;
+import io.holdfast.agent.CertificateChains;
 import io.holdfast.agent.join.Token;
 import io.holdfast.agent.proto.v1.SignedStatement;
 import io.holdfast.agent.tls.CertifiedRights;
@@ -32,6 +32,10 @@ import java.util.stream.Collectors;
  * @param wire as it travels, and is kept
  */
 public record Attested(Statement statement, SignedStatement wire) {
+
+    /** The most statements of one request. */
+    public static final int STATEMENTS_AT_ONCE = 32;
+
     private static final String PURPOSE = "holdfast statement 1";
     private static final String SIGNED = "signed";
     private static final int MAX_BYTES = Statement.MAX_BYTES + (9 << 10);
@@ -109,7 +113,7 @@ public record Attested(Statement statement, SignedStatement wire) {
         Signed signed = new Signed(wire.getSignature(), wire.getChainList());
         PeerIdentity signer = signed.verify(PURPOSE, wire.getBody(), judge);
         if (!signer.role().equals(PeerIdentity.OPERATOR)
-                || !CertifiedRights.of(CertificateService.read(signed.chain()).getFirst())
+                || !CertifiedRights.of(CertificateChains.read(signed.chain()).getFirst())
                         .may(Permission.ADMINISTER)) {
             throw new CertificateException(
                     signer.subject() + " has signed it, who is no administrator");

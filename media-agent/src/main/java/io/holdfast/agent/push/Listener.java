@@ -42,9 +42,6 @@ import org.slf4j.LoggerFactory;
 public final class Listener {
     private static final Logger log = LoggerFactory.getLogger(Listener.class);
 
-    /** The most statements of one request. */
-    public static final int STATEMENTS_AT_ONCE = 32;
-
     private static final int MOST_STATEMENTS = 1000;
     private static final Duration LOOK_AGAIN = Duration.ofSeconds(1);
 
@@ -132,10 +129,10 @@ public final class Listener {
 
     /** @return why some were refused */
     private List<String> learn(List<SignedStatement> told) throws IOException {
-        if (told.size() > STATEMENTS_AT_ONCE) {
+        if (told.size() > Attested.STATEMENTS_AT_ONCE) {
             throw Errors.refused(
                     "Refused " + told.size() + " statements",
-                    "Send " + STATEMENTS_AT_ONCE + " at once");
+                    "Send " + Attested.STATEMENTS_AT_ONCE + " at once");
         }
         List<String> refused = new ArrayList<>();
         boolean news = false;

@@ -42,14 +42,6 @@ import java.util.function.Supplier;
  * </table>
  */
 public final class SettingsDevice {
-    /** The first parameter of both identifiers. */
-    public static final String METHOD = "SETTINGS";
-
-    /** The location that is read. */
-    public static final String TAG = "TAG";
-
-    /** The location that is written. */
-    public static final String TAG_AND_SETTINGS = "TAG+SETTINGS";
 
     /** How far the operator's clock may be ahead. A wrong one would else bar all later orders. */
     private static final Duration AHEAD = Duration.ofDays(1);
@@ -97,11 +89,6 @@ public final class SettingsDevice {
         this.trust = trust;
         this.memory = memory;
         this.clock = clock;
-    }
-
-    /** Whether an identifier reads or writes a device's settings. */
-    public static boolean isNamedBy(Identifier identifier) {
-        return identifier.params().indexOf(Identifier.positional(METHOD)) == 0;
     }
 
     /** Answers the tag, and for a backup the sealed settings. */
@@ -232,15 +219,18 @@ public final class SettingsDevice {
     private static void require(String text, String direction) throws IOException {
         Identifier identifier = Identifier.parse(text);
         if (!identifier.method().equals(direction)
-                || !isNamedBy(identifier)
-                || !List.of(TAG, TAG_AND_SETTINGS).contains(identifier.location())) {
+                || !SettingsPieces.isNamedBy(identifier)
+                || !List.of(SettingsPieces.TAG, SettingsPieces.TAG_AND_SETTINGS)
+                        .contains(identifier.location())) {
             throw new IOException(
                     "Refused %s: expected %s:%s?%s"
                             .formatted(
                                     identifier,
                                     direction,
-                                    METHOD,
-                                    direction.equals("READ") ? TAG : TAG_AND_SETTINGS));
+                                    SettingsPieces.METHOD,
+                                    direction.equals("READ")
+                                            ? SettingsPieces.TAG
+                                            : SettingsPieces.TAG_AND_SETTINGS));
         }
     }
 }

@@ -23,6 +23,7 @@ import io.holdfast.chunk.Timestamp;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
+import io.holdfast.standard.Identifier;
 import io.holdfast.standard.TagRule;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -39,6 +40,15 @@ import java.util.UUID;
  * file's only chunk. Nothing is compressed, so a device needs no more than its TLS has. Stateless.
  */
 public final class SettingsPieces {
+    /** The first parameter of both identifiers. */
+    public static final String METHOD = "SETTINGS";
+
+    /** The location that is read. */
+    public static final String TAG = "TAG";
+
+    /** The location that is written. */
+    public static final String TAG_AND_SETTINGS = "TAG+SETTINGS";
+
     /** The largest document: with the usual chunking, a file of this size is one chunk. */
     public static final int MAX_BYTES = 256 << 10;
 
@@ -205,5 +215,10 @@ public final class SettingsPieces {
                 DiscardUnknownFieldsParser.wrap(SettingsDocument.parser()).parseFrom(plain);
         requireSmall(document.getSettingsCount(), plain.length);
         return document;
+    }
+
+    /** Whether an identifier reads or writes a device's settings. */
+    public static boolean isNamedBy(Identifier identifier) {
+        return identifier.params().indexOf(Identifier.positional(METHOD)) == 0;
     }
 }

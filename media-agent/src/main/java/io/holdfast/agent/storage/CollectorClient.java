@@ -39,6 +39,10 @@ import java.util.function.Supplier;
 
 /** The collector of a storage, as the leader calls it. Blocking; thread-safe. */
 public final class CollectorClient {
+
+    /** Pieces in one verification. */
+    public static final int MAX_VERIFIED = 1_000;
+
     private static final Duration CALL = Duration.ofSeconds(30);
     private static final Duration BRIEF = Duration.ofSeconds(5);
     private static final Duration EXPLAIN = Duration.ofMinutes(30);
@@ -186,7 +190,7 @@ public final class CollectorClient {
                         reply.getAllBytes(),
                         reply.getFound(),
                         reply.getLeft(),
-                        Wire.chunkIds(reply.getPieces(), CollectorService.MAX_VERIFIED),
+                        Wire.chunkIds(reply.getPieces(), MAX_VERIFIED),
                         reply.getProblem()));
     }
 

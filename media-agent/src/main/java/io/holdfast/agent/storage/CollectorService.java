@@ -74,9 +74,6 @@ public final class CollectorService extends CollectorGrpc.CollectorImplBase
     /** The roles to serve this to. */
     public static final Set<String> ROLES = Set.of(PeerIdentity.NODE);
 
-    /** Pieces in one verification. */
-    public static final int MAX_VERIFIED = 1_000;
-
     /** Ids in one request. */
     public static final int MAX_IDS = 100_000;
 
@@ -424,7 +421,9 @@ public final class CollectorService extends CollectorGrpc.CollectorImplBase
                     Verifier.Progress now =
                             verifier.verify(
                                             Wire.uuid(request.getRun(), "run id"),
-                                            Wire.chunkIds(request.getPieces(), MAX_VERIFIED),
+                                            Wire.chunkIds(
+                                                    request.getPieces(),
+                                                    CollectorClient.MAX_VERIFIED),
                                             request.getHeals())
                                     .orElseThrow(() ->
                                             Errors.status(

@@ -56,6 +56,10 @@ import java.util.function.Supplier;
  * set and throws a {@link RemoteException}.
  */
 public final class StorageClient implements Storage {
+
+    /** Ids in one Have. */
+    static final int MAX_HAVE_IDS = 4096;
+
     /** A CommitPiece proves a whole manifest: it may take this many times as long as other calls. */
     private static final int LONG = 10;
 
@@ -182,8 +186,8 @@ public final class StorageClient implements Storage {
     BitSet missing(StorageSession session, List<ChunkId> ids, BitSet shared)
             throws RemoteException {
         BitSet missing = new BitSet(ids.size());
-        for (int from = 0; from < ids.size(); from += StorageService.MAX_HAVE_IDS) {
-            int to = Math.min(ids.size(), from + StorageService.MAX_HAVE_IDS);
+        for (int from = 0; from < ids.size(); from += MAX_HAVE_IDS) {
+            int to = Math.min(ids.size(), from + MAX_HAVE_IDS);
             HaveReply reply =
                     call(
                             StorageGrpc.getHaveMethod(),

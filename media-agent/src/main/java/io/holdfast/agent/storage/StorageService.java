@@ -105,9 +105,6 @@ public final class StorageService implements BindableService, JobSessions, AutoC
     private static final Set<Purpose> BACKUPS = Set.of(Purpose.BACKUP);
     static final Set<Purpose> WRITING = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
 
-    /** Ids in one Have. */
-    static final int MAX_HAVE_IDS = 4096;
-
     private final ChunkStore store;
     private final Supplier<Set<String>> deviceIps;
 
@@ -378,7 +375,8 @@ public final class StorageService implements BindableService, JobSessions, AutoC
                         try (Sessions.Use use =
                                 sessions.use(
                                         request.getSession(), PeerIdentity.current(), WRITING)) {
-                            List<ChunkId> ids = Wire.chunkIds(request.getIds(), MAX_HAVE_IDS);
+                            List<ChunkId> ids =
+                                    Wire.chunkIds(request.getIds(), StorageClient.MAX_HAVE_IDS);
                             return use.session()
                                     .walk(() -> StorageService.have(use.session(), ids));
                         }

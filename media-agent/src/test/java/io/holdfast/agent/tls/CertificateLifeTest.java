@@ -12,6 +12,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.AgentKeyring;
 import io.holdfast.agent.AgentKeys;
+import io.holdfast.agent.CertificateChains;
 import io.holdfast.agent.CertificateService;
 import io.holdfast.agent.TestKeys;
 import io.holdfast.agent.pki.CertificateAuthority;
@@ -187,7 +188,7 @@ class CertificateLifeTest {
             request.addChain(com.google.protobuf.ByteString.copyFrom(certificate.getEncoded()));
         }
         TellReply reply = CertificatesGrpc.newBlockingStub(channel).tell(request.build());
-        assertThat(CertificateService.read(reply.getChainList())).isEqualTo(renewed);
+        assertThat(CertificateChains.read(reply.getChainList())).isEqualTo(renewed);
         assertThat(TlsMaterial.load(folder.resolve("id")).chain()).isEqualTo(renewed);
         assertThat(renewed.get(0).getSubjectAlternativeNames().toString()).contains("127.0.0.1");
         ManagedChannel again =
@@ -512,11 +513,11 @@ class CertificateLifeTest {
     @Test
     void aChainThatNobodyIssuesIsNotEvenParsed() {
         ByteString large = ByteString.copyFrom(new byte[20 << 10]);
-        assertThatThrownBy(() -> CertificateService.read(List.of(large)))
+        assertThatThrownBy(() -> CertificateChains.read(List.of(large)))
                 .isInstanceOf(CertificateException.class)
                 .hasMessageContaining("each of at most 16384 bytes");
         assertThatThrownBy(() ->
-                        CertificateService.read(java.util.Collections.nCopies(5, ByteString.EMPTY)))
+                        CertificateChains.read(java.util.Collections.nCopies(5, ByteString.EMPTY)))
                 .hasMessageContaining("a chain of 5 certificates");
     }
 

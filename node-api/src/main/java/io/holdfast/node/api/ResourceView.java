@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * A record of the resource DB with its version.
  *
  * @param id immutable identity
- * @param version grows with every change; -1 in a request that does not care
+ * @param version grows with every change; in a request, -1 for any version and 0 for a resource that must be new
  * @param domain region or department
  * @param category {@code critical}, {@code non-critical} or empty
  * @param name unique among the resources of its type

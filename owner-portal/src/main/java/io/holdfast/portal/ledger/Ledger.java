@@ -3,7 +3,6 @@ package io.holdfast.portal.ledger;
 import com.google.common.base.Throwables;
 import io.holdfast.node.api.FeedApi;
 import io.holdfast.node.config.PortalConfig;
-import io.holdfast.portal.Portal;
 import io.holdfast.standard.text.TextFiles;
 import io.micronaut.context.ApplicationContext;
 import io.micronaut.data.connection.jdbc.advice.DelegatingDataSource;
@@ -99,7 +98,7 @@ public final class Ledger implements AutoCloseable {
                         "pool-name",
                         "portal")
                 .forEach((key, value) -> settings.put("datasources.default." + key, value));
-        settings.put(Portal.ENABLED, true); // every bean of this module requires it
+        settings.put(PortalConfig.ENABLED, true); // every bean of this module requires it
         ApplicationContext context =
                 ApplicationContext.builder()
                         .deduceEnvironment(false)

@@ -16,6 +16,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.console.Links;
 import io.holdfast.node.console.Visit;
 import io.holdfast.node.console.Words;
+import io.holdfast.node.console.restore.BackupChoices;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.Resource;
 import java.time.LocalDate;
@@ -139,7 +140,7 @@ public record ClientPage(
 
     /** Where a point is. */
     public String where(PieceView point) {
-        if (isGone(point)) {
+        if (BackupChoices.isGone(point)) {
             return Letters.lower(point.state());
         }
         if (isCopied(point) && !isAtBoth(point)) {
@@ -148,11 +149,6 @@ public record ClientPage(
         return isAtBoth(point)
                 ? "both sites"
                 : point.keptAt().size() == 1 ? "only at " + point.keptAt().getFirst() : "one site";
-    }
-
-    /** Whether it is still listed, and cannot be restored. */
-    public static boolean isGone(PieceView point) {
-        return List.of("LOST", "EXPIRED").contains(point.state());
     }
 
     /** How long a point is kept. */

@@ -1,7 +1,6 @@
 package io.holdfast.node.console.people;
 
 import io.holdfast.node.api.AccountView;
-import io.holdfast.node.api.PortalApi;
 import io.holdfast.node.console.Pages;
 import io.holdfast.node.console.Visit;
 import io.holdfast.node.people.OwnAccount;
@@ -11,7 +10,6 @@ import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MutableHttpResponse;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
-import io.nayuki.qrcodegen.QrCode;
 import java.time.Instant;
 
 /** The own account, and who else has one. */
@@ -21,25 +19,6 @@ public class AccountPages {
 
     /** What the own account's page shows; {@code error} may be empty. */
     public record Own(AccountView.Way way, Instant until, long spares, String error) {}
-
-    /** A second factor that is to be scanned; {@code error} may be empty. */
-    public record Scan(PortalApi.Draft draft, QrCode code, String error) {
-        /** With the code of a draft. */
-        public Scan(PortalApi.Draft draft, String error) {
-            this(draft, QrCode.encodeText(draft.uri(), QrCode.Ecc.MEDIUM), error);
-        }
-
-        /** The dark squares, as a path of SVG. */
-        public String path() {
-            StringBuilder path = new StringBuilder();
-            for (int y = 0; y < code.size; y++) {
-                for (int x = 0; x < code.size; x++) {
-                    path.append(code.getModule(x, y) ? "M" + x + " " + y + "h1v1h-1z" : "");
-                }
-            }
-            return path.toString();
-        }
-    }
 
     AccountPages(Visitors visitors) {
         this.visitors = visitors;
@@ -83,7 +62,7 @@ public class AccountPages {
                                         .changePassword(
                                                 Visitors.session(visit),
                                                 visit.field("password"),
-                                                Visitors.chosen(visit))),
+                                                SignInForms.chosen(visit))),
                 error -> own(visit, error));
     }
 
@@ -101,7 +80,8 @@ public class AccountPages {
     private MutableHttpResponse<?> scan(Visit visit, String error) {
         return visit.page(
                 "people/factor",
-                new Scan(draft(visit).shown(visit.place().cluster(), visit.name()), error));
+                new SignInForms.Scan(
+                        draft(visit).shown(visit.place().cluster(), visit.name()), error));
     }
 
     @Post("/account/factor")

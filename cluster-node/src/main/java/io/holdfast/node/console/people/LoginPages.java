@@ -50,7 +50,7 @@ public class LoginPages {
     @Post("/login")
     HttpResponse<?> password(Visit visit) {
 
-        String browser = Visitors.cookie(visit.request(), Visitors.BROWSER);
+        String browser = SignInForms.cookie(visit.request(), Visitors.BROWSER);
         return Visitors.attempt(
                 visit,
                 () ->
@@ -109,7 +109,7 @@ public class LoginPages {
                         Visitors.signedIn(
                                 visit.done("/", "Your password is set"),
                                 visitors.own(visit)
-                                        .choose(visit.field("pass"), Visitors.chosen(visit))),
+                                        .choose(visit.field("pass"), SignInForms.chosen(visit))),
                 error -> first(visit, error));
     }
 
@@ -124,7 +124,7 @@ public class LoginPages {
                             provider.leave(console, visit.field("back"), from(visit));
                     return HttpResponse.status(HttpStatus.SEE_OTHER)
                             .header("Location", to.address())
-                            .cookie(Visitors.cookie(TRIP, to.trip()).maxAge(SingleSignOn.AWAY));
+                            .cookie(SignInForms.cookie(TRIP, to.trip()).maxAge(SingleSignOn.AWAY));
                 },
                 error -> form(visit, error));
     }
@@ -132,7 +132,7 @@ public class LoginPages {
     @Open
     @Get(SignOn.WAY_BACK)
     HttpResponse<?> arrive(Visit visit) {
-        String trip = Visitors.cookie(visit.request(), TRIP);
+        String trip = SignInForms.cookie(visit.request(), TRIP);
         return Visitors.attempt(
                 visit,
                 () -> {
@@ -140,7 +140,7 @@ public class LoginPages {
                             provider.arrive(
                                     trip, visit.field("state"), visit.field("code"), from(visit));
                     return Visitors.signedIn(
-                            visit.go(came.back()).cookie(Visitors.cookie(TRIP, "").maxAge(0)),
+                            visit.go(came.back()).cookie(SignInForms.cookie(TRIP, "").maxAge(0)),
                             came.in());
                 },
                 error -> form(visit, error));
@@ -156,7 +156,7 @@ public class LoginPages {
                 .during(() -> {
                     visitors.signIns.out(Visitors.session(visit));
                     return visit.done("/login", "You are signed out")
-                            .cookie(Visitors.cookie(Visitors.SESSION, "").maxAge(0));
+                            .cookie(SignInForms.cookie(Visitors.SESSION, "").maxAge(0));
                 });
     }
 }

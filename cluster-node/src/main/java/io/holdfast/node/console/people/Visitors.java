@@ -5,7 +5,7 @@ import io.holdfast.node.api.Audit;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Origin;
 import io.holdfast.node.client.RestClient;
-import io.holdfast.node.console.Exchange;
+import io.holdfast.node.console.ErrorPages;
 import io.holdfast.node.console.Person;
 import io.holdfast.node.console.Sessions;
 import io.holdfast.node.console.Visit;
@@ -19,8 +19,6 @@ import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MutableHttpResponse;
-import io.micronaut.http.cookie.Cookie;
-import io.micronaut.http.cookie.SameSite;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Function;
@@ -71,7 +69,7 @@ public final class Visitors implements Sessions {
                                         from.during(() ->
                                                 signIns.token(
                                                         header.substring(BEARER.length()).strip())))
-                        : sessions.find(cookie(request, SESSION))
+                        : sessions.find(SignInForms.cookie(request, SESSION))
                                 .filter(s -> !s.rights().isOwner());
         return session.map(
                 s -> new Known(s, Caller.operator(s.name(), s.rights(), from.address())));
@@ -88,19 +86,9 @@ public final class Visitors implements Sessions {
         return ((Known) visit.person()).session();
     }
 
-    /** The value of a cookie; empty without it. */
-    public static String cookie(HttpRequest<?> request, String name) {
-        return request.getCookies().findCookie(name).map(Cookie::getValue).orElse("");
-    }
-
-    /** Lax, so that it comes along from a mail and from the provider; forms have their own proof. */
-    public static Cookie cookie(String name, String value) {
-        return Cookie.of(name, value).path("/").secure(true).httpOnly(true).sameSite(SameSite.Lax);
-    }
-
     static HttpResponse<?> signedIn(MutableHttpResponse<?> answer, SignIns.In in) {
-        return answer.cookie(cookie(SESSION, in.session()))
-                .cookie(cookie(BROWSER, in.browser()).maxAge(SignIns.KNOWN));
+        return answer.cookie(SignInForms.cookie(SESSION, in.session()))
+                .cookie(SignInForms.cookie(BROWSER, in.browser()).maxAge(SignIns.KNOWN));
     }
 
     /** What a form asks for. */
@@ -123,7 +111,7 @@ public final class Visitors implements Sessions {
                                                 : HttpStatus.FORBIDDEN);
                     } catch (ApiException e) {
                         return again.apply(
-                                        io.holdfast.node.console.Problems.title(e)
+                                        ErrorPages.title(e)
                                                 + ". "
                                                 + String.valueOf(e.getMessage())
                                                         .replaceFirst("\\.$", "")
@@ -132,13 +120,5 @@ public final class Visitors implements Sessions {
                                 .status(e.kind().httpStatus());
                     }
                 });
-    }
-
-    /** The new password of a form, which has it twice. */
-    public static String chosen(Exchange visit) throws Denied {
-        if (!visit.field("new").equals(visit.field("again"))) {
-            throw new Denied("The two new passwords differ.");
-        }
-        return visit.field("new");
     }
 }

@@ -5,13 +5,10 @@ import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.PieceView;
-import io.holdfast.node.api.Sizes;
 import io.holdfast.node.console.Links;
 import io.holdfast.node.console.Words;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -38,28 +35,6 @@ public record BrowseStep(
         List<CatalogApi.Silent> silent,
         @Nullable FoundView history,
         @Nullable ApiException error) {
-
-    /** Of backups, newest first: the first that has all its client's sources whole, or else the first. One that is to expire comes last. */
-    public static Optional<PieceView> best(List<PieceView> backups) {
-        return backups.stream()
-                .sorted(
-                        Comparator.comparing(PieceView::ending)
-                                .thenComparing(backup -> !isWhole(backup)))
-                .findFirst();
-    }
-
-    /** Whether a backup has all its client's sources whole. */
-    public static boolean isWhole(PieceView backup) {
-        return backup.lacks().isEmpty() && !backup.optional().containsKey("partial");
-    }
-
-    /** A backup in a list of them. */
-    public static String label(PieceView backup) {
-        return Words.exact(backup.backupTime())
-                + ", "
-                + Sizes.of(backup.sizeBytes())
-                + (isWhole(backup) ? "" : ", incomplete");
-    }
 
     /** Those of the path, newest first; none when they are unknown. */
     public List<FoundView.Version> versions() {
@@ -129,14 +104,14 @@ public record BrowseStep(
         return entries.stream()
                 .filter(entry -> !entry.tellsOfMore())
                 .skip(skip)
-                .limit(FindStep.ROWS)
+                .limit(JobStep.ROWS)
                 .toList();
     }
 
     /** Which of the entries these are. */
     public String range() {
         boolean cut = !entries.isEmpty() && entries.getLast().tellsOfMore();
-        return (entries.size() > FindStep.ROWS
+        return (entries.size() > JobStep.ROWS
                         ? (skip + 1) + " to " + (skip + rows().size()) + " of "
                         : "")
                 + (cut ? "more than " : "")
@@ -145,7 +120,7 @@ public record BrowseStep(
 
     /** The page with the next entries; empty on the last. */
     public String nextLink() {
-        long next = (long) skip + FindStep.ROWS;
+        long next = (long) skip + JobStep.ROWS;
         return next < entries.size() && !entries.get((int) next).tellsOfMore()
                 ? link(path) + "&skip=" + next
                 : "";

@@ -38,7 +38,7 @@ record Browsing(Visit visit, OwnClients clients, HeldGrants grants) {
                                                     false,
                                                     client.isEmpty() ? null : client,
                                                     null,
-                                                    FindStep.ROWS)),
+                                                    JobStep.ROWS)),
                     null);
         } catch (ApiException e) {
             return new FindStep(clients, pattern, client, null, e);
@@ -49,7 +49,7 @@ record Browsing(Visit visit, OwnClients clients, HeldGrants grants) {
     PieceView newest() {
         String client = visit.field("client").strip();
         String day = visit.field("day");
-        return BrowseStep.best(backups(listed(client, day.isEmpty() ? null : endOf(day))))
+        return BackupChoices.best(backups(listed(client, day.isEmpty() ? null : endOf(day))))
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.NOT_FOUND,
@@ -65,7 +65,7 @@ record Browsing(Visit visit, OwnClients clients, HeldGrants grants) {
     }
 
     private CatalogApi.PieceList listed(String client, @Nullable Long until) {
-        return visit.api().listPieces(new Requests.PieceFilter(client, FindStep.ROWS, true, until));
+        return visit.api().listPieces(new Requests.PieceFilter(client, JobStep.ROWS, true, until));
     }
 
     private static List<PieceView> backups(CatalogApi.PieceList listed) {

@@ -23,8 +23,6 @@ public record FindStep(
         String client,
         @Nullable FoundView found,
         @Nullable ApiException error) {
-    /** Hits, and clients that were not searched, on one page. */
-    public static final int ROWS = 50;
 
     private static final int DAYS = 90;
 

@@ -25,6 +25,9 @@ public record JobStep(
         boolean needsPassphrase,
         long expectedBytes,
         @Nullable ApiException error) {
+    /** Rows on one page of any step of a restore. */
+    public static final int ROWS = 50;
+
     private static final Pattern COUNTED =
             Pattern.compile(
                     "Would restore # files of # bytes: # new, # in place of what is there; # stay as they are\\. Nothing was written(?:\\. # bytes are free there)?(?:\\. )?(.*)"
@@ -144,7 +147,7 @@ public record JobStep(
         return job.log().stream()
                 .filter(line -> !line.path().isEmpty())
                 .sorted(Comparator.comparing(line -> line.level().equals("INFO")))
-                .limit(FindStep.ROWS)
+                .limit(ROWS)
                 .toList();
     }
 }

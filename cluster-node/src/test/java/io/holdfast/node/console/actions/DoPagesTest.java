@@ -12,6 +12,7 @@ import io.holdfast.node.cli.Offer;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.console.Changes;
 import io.holdfast.node.console.Commands;
+import io.holdfast.node.console.ConsoleApp;
 import io.holdfast.node.console.ConsoleCertificate;
 import io.holdfast.node.console.ConsoleServer;
 import io.holdfast.node.console.Person;
@@ -73,7 +74,7 @@ class DoPagesTest {
         OperatorContext context = OperatorContext.read(node.context);
         http = TlsIdentity.pool(TlsMaterial.load(context.identity()));
         console =
-                ConsoleServer.start(
+                ConsoleApp.start(
                         AT,
                         new Place("acme", "l1", "local", context.nodes().getFirst().rest()),
                         ConsoleCertificate.of(
